@@ -118,7 +118,7 @@ final class ReplicationHistory {
         SlotImports imports = context.keyspace().state().imports();
         if (!imports.isEmpty() && !context.keyspace().state().hasSlots()) {
             control.commit();
-            control.begin(options.clock().wallMillis()); // restart the batch on the current keyspace
+            control.begin(); // restart the batch on the current keyspace
             control.whole().abortImports();
             LOG.warn("aborted slot imports in progress moves={}", imports.arriving());
         }

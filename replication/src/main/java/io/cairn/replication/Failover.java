@@ -5,8 +5,8 @@ import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.replica.TakeOverListener;
+import io.cairn.wal.time.Clock;
 import java.util.concurrent.Executor;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,20 +68,19 @@ public final class Failover {
     private final Replication replication;
     private final Clients clients;
     private final Executor threads;
-    private final LongSupplier wallMillis;
+    private final Clock clock;
     private volatile State state = State.NONE;
     private Request request = new Request(null, 0, false, 0);
     private long deadlineMillis;
     private volatile long attempt; // written only while holding this object's monitor
 
     /** @param threads runs tasks that may block, each on its own thread */
-    public Failover(
-            Engine engine, Replication replication, Clients clients, Executor threads, LongSupplier wallMillis) {
+    public Failover(Engine engine, Replication replication, Clients clients, Executor threads) {
         this.engine = engine;
         this.replication = replication;
         this.clients = clients;
         this.threads = threads;
-        this.wallMillis = wallMillis;
+        this.clock = engine.clock();
     }
 
     /** The current state. */
@@ -93,7 +92,7 @@ public final class Failover {
     public synchronized void begin(Request requested) {
         request = requested;
         deadlineMillis =
-                requested.timeoutMillis() == 0 ? Long.MAX_VALUE : wallMillis.getAsLong() + requested.timeoutMillis();
+                requested.timeoutMillis() == 0 ? Long.MAX_VALUE : clock.monotonicMillis() + requested.timeoutMillis();
         attempt++;
         replication.feeds().quiet(true);
         clients.hold(true);
@@ -126,7 +125,7 @@ public final class Failover {
         if (state != State.WAIT_FOR_SYNC) {
             return;
         }
-        boolean timedOut = wallMillis.getAsLong() >= deadlineMillis;
+        boolean timedOut = clock.monotonicMillis() >= deadlineMillis;
         ReplicaFeed ready = ready();
         String host = request.host();
         if (ready != null) {

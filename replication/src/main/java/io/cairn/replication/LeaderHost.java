@@ -7,7 +7,6 @@ import io.cairn.replication.quorum.Address;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.Report;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -18,11 +17,7 @@ import java.util.function.Supplier;
  * @param fetcher starts a {@link TailFetch} on another thread
  */
 record LeaderHost(
-        Engine engine,
-        ReplicaFeeds feeds,
-        Supplier<QuorumSettings> settings,
-        LongSupplier wallMillis,
-        BiConsumer<Report, Address> fetcher)
+        Engine engine, ReplicaFeeds feeds, Supplier<QuorumSettings> settings, BiConsumer<Report, Address> fetcher)
         implements Leader.Host {
     private CommittedOffset offset() {
         return engine.context().committed();
@@ -30,7 +25,7 @@ record LeaderHost(
 
     @Override
     public long millis() {
-        return wallMillis.getAsLong();
+        return engine.clock().monotonicMillis();
     }
 
     @Override

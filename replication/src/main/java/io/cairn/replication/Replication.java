@@ -69,7 +69,6 @@ public final class Replication {
                         engine,
                         feeds,
                         settings,
-                        context.wallMillis(),
                         (donor, address) -> context.snapshots().execute(() -> beginFetch(donor, address))));
         feeds.reportTo(leader);
         engine.onRenewal(() -> feeds.dropAll("the WAL was reopened"));

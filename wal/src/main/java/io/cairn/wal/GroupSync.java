@@ -1,5 +1,6 @@
 package io.cairn.wal;
 
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -41,7 +42,7 @@ public final class GroupSync implements AutoCloseable {
     /**
      * Creates the syncer without starting its thread.
      *
-     * @param nanoTime monotonic clock, such as {@link System#nanoTime}
+     * @param nanoTime monotonic clock, such as {@link Stopwatch#nanos}
      */
     public GroupSync(Wal wal, LongSupplier nanoTime) {
         this.wal = wal;

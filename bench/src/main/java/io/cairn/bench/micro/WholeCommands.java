@@ -95,7 +95,7 @@ public class WholeCommands {
         List<Command> commands = new ArrayList<>(StreamCommands.commands());
         commands.addAll(GeoCommands.commands());
         commands.addAll(BitmapCommands.commands());
-        executor = new StreamExecutor(new CommandTable(commands), new Counters());
+        executor = new StreamExecutor(new CommandTable(commands), new Counters(Clock.SYSTEM));
         Random random = new Random(elements);
         for (int from = 0; from < elements; from += COMMANDS) {
             batch(() -> append(STREAM));

@@ -136,7 +136,7 @@ public final class ActiveGeneration {
      * batch.
      */
     public void exclusively(Runnable work) {
-        context.exclusively(() -> control.exclusively(options.clock().wallMillis(), work));
+        context.exclusively(() -> control.exclusively(work));
     }
 
     public Checkpoint checkpoint(Consumer<Runnable> guard) throws IOException {

@@ -16,6 +16,7 @@ import io.cairn.wal.FsDirectory;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.time.Stopwatch;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.AccessMode;
@@ -186,7 +187,7 @@ public final class Generation implements Closeable {
         if (points != null) {
             points.dropBefore(wal.start()); // the WAL that follows them may have been deleted
         }
-        GroupSync sync = new GroupSync(wal, System::nanoTime);
+        GroupSync sync = new GroupSync(wal, Stopwatch::nanos);
         sync.start();
         return new Generation(name, keyspace, sync, image, points);
     }

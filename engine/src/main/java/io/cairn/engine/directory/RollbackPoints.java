@@ -39,13 +39,13 @@ final class RollbackPoints implements Closeable {
 
     private final Path directory;
     private final List<Long> positions = new ArrayList<>(); // ascending
-    private long madeNanos;
+    private long madeMillis; // monotonic; 0 until the first check
     private boolean closed;
 
     /** Opens the existing checkpoints. */
     RollbackPoints(Path directory) throws IOException {
         this.directory = directory;
-        this.madeNanos = System.nanoTime();
+
         if (!Files.exists(directory)) {
             return;
         }
@@ -96,12 +96,13 @@ final class RollbackPoints implements Closeable {
      * @param applied the applied offset
      * @param maxBytes the most WAL that may follow the latest checkpoint
      */
-    synchronized boolean isDue(long reached, long applied, long maxBytes) {
+    synchronized boolean isDue(long reached, long applied, long maxBytes, long nowMillis) {
+        madeMillis = madeMillis == 0 ? nowMillis : madeMillis;
         if (positions.isEmpty()) {
             return !closed && reached >= 0;
         }
         long last = positions.get(positions.size() - 1);
-        boolean isOld = System.nanoTime() - madeNanos > TimeUnit.SECONDS.toNanos(PERIOD_SECONDS);
+        boolean isOld = nowMillis - madeMillis > TimeUnit.SECONDS.toMillis(PERIOD_SECONDS);
         return !closed && last <= reached && (applied - last > maxBytes || applied > last && isOld);
     }
 
@@ -115,7 +116,12 @@ final class RollbackPoints implements Closeable {
             throws IOException {
         dropBefore(from);
         long applied = keyspace.state().offset();
-        if (from <= applied && isDue(reached, applied, options.replayBytesMax())) {
+        if (from <= applied
+                && isDue(
+                        reached,
+                        applied,
+                        options.replayBytesMax(),
+                        options.clock().monotonicMillis())) {
             steps.at(Step.BEFORE_FLUSH);
             make(keyspace);
             steps.at(Step.AFTER_FLUSH);
@@ -130,7 +136,7 @@ final class RollbackPoints implements Closeable {
         Path unfinished = directory.resolve("new");
         Files.createDirectories(directory);
         DataDirectory.delete(unfinished);
-        madeNanos = System.nanoTime();
+        madeMillis = 0;
         keyspace.store().link(unfinished);
         long position = keyspace.durableOffset(); // linking has flushed the rows
         if (!positions.contains(position)) {

@@ -1,6 +1,7 @@
 package io.cairn.engine.keyspace;
 
 import io.cairn.engine.rows.Need;
+import io.cairn.wal.time.Stopwatch;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -19,7 +20,7 @@ public record BlockingBatch(KeyspaceLock keyspaceLock, int owner, long entry, lo
 
     @Override
     public boolean isOver() {
-        return !keyspaceLock.isInProgress(owner, entry) && System.nanoTime() - notBeforeNanos >= 0;
+        return !keyspaceLock.isInProgress(owner, entry) && Stopwatch.nanos() - notBeforeNanos >= 0;
     }
 
     /** Sleeps until {@link #isOver}. The calling thread must not have an open batch. */

@@ -88,7 +88,12 @@ public final class CommandBatch {
 
     // ---- life cycle
 
-    /** Begins the batch if necessary, and sets the wall clock that it uses for expiry and for the WAL record. */
+    /** Begins the batch if necessary, and sets its time to the current wall time. */
+    public void begin() {
+        begin(context.clock().wallMillis());
+    }
+
+    /** Begins the batch if necessary, and sets the wall time that it uses for expiry and for the WAL record. */
     public void begin(long nowMillis) {
         mode.clock(nowMillis);
         if (!access.isOpen()) {
@@ -169,6 +174,11 @@ public final class CommandBatch {
     /**
      * Commits, runs {@code work} in exclusive mode, and commits again. Reads in exclusive mode may wait for the disk.
      */
+    public void exclusively(Runnable work) {
+        exclusively(context.clock().wallMillis(), work);
+    }
+
+    /** Like {@link #exclusively(Runnable)}, at the given wall time. */
     public void exclusively(long nowMillis, Runnable work) {
         if (access.isExclusive()) {
             begin(nowMillis);
@@ -184,11 +194,11 @@ public final class CommandBatch {
      * Like {@link #exclusively}, but waits only briefly for other batches. If one is long-running, returns it without
      * running {@code work}.
      */
-    public @Nullable BlockingBatch tryExclusively(long nowMillis, Runnable work) {
+    public @Nullable BlockingBatch tryExclusively(Runnable work) {
         commit();
         BlockingBatch blockingBatch = access.tryLockExclusive();
         if (blockingBatch == null) {
-            runExclusively(nowMillis, work);
+            runExclusively(context.clock().wallMillis(), work);
         }
         return blockingBatch;
     }
@@ -345,7 +355,7 @@ public final class CommandBatch {
      *
      * @return a long-running batch that prevents it, or null if the stripes are held
      */
-    public @Nullable BlockingBatch tryLockAllKeys(long nowMillis) {
+    public @Nullable BlockingBatch tryLockAllKeys() {
         commit();
         BlockingBatch blockingBatch = held.awaitOwnerOfAll();
         if (blockingBatch == null) {
@@ -353,7 +363,7 @@ public final class CommandBatch {
         }
         if (blockingBatch == null) {
             try {
-                begin(nowMillis);
+                begin();
                 held.takeEveryStripe();
             } finally {
                 context.keyspaceLock.unlockExclusively();

@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace;
 
+import io.cairn.wal.time.Stopwatch;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -65,12 +66,12 @@ final class HeldStripes {
     @Nullable
     BlockingBatch awaitOwnerOfAll() {
         if (stripes.ownerOfAll() != 0) {
-            long began = System.nanoTime();
+            long began = Stopwatch.nanos();
             context.sleepers.sleepUntil(
                     0,
                     () -> stripes.ownerOfAll() == 0
                             ? 0
-                            : Math.max(0, POOL_TIMEOUT_NANOS - (System.nanoTime() - began)));
+                            : Math.max(0, POOL_TIMEOUT_NANOS - (Stopwatch.nanos() - began)));
         }
         int other = stripes.ownerOfAll();
         return other == 0 ? null : context.keyspaceLock.blockingBatch(other);
@@ -141,7 +142,7 @@ final class HeldStripes {
             if (other == 0 || !context.waitsForDisk(other)) {
                 return Long.MAX_VALUE; // the owner wakes this thread when it commits
             }
-            long now = System.nanoTime();
+            long now = Stopwatch.nanos();
             if (until == 0) {
                 until = now + LOOP_TIMEOUT_NANOS;
             }
@@ -152,9 +153,9 @@ final class HeldStripes {
     /** Waits on a disk thread. It sleeps, so that many waiters take no CPU time from the owner. */
     private boolean await(int stripe, long maxNanos) {
         if (!take(stripe)) {
-            long began = System.nanoTime();
+            long began = Stopwatch.nanos();
             context.sleepers.sleepUntil(
-                    stripe, () -> take(stripe) ? 0 : Math.max(0, maxNanos - (System.nanoTime() - began)));
+                    stripe, () -> take(stripe) ? 0 : Math.max(0, maxNanos - (Stopwatch.nanos() - began)));
         }
         return stripes.owner(stripe) == owner;
     }

@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace;
 
+import io.cairn.wal.time.Stopwatch;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.TimeUnit;
@@ -145,7 +146,7 @@ final class KeyspaceLock {
      * @return false if a batch is still inside after {@code nanos}
      */
     boolean awaitInside(long nanos) {
-        long begunNanos = System.nanoTime();
+        long begunNanos = Stopwatch.nanos();
         boolean interrupted = false;
         boolean timedOut = false;
         for (int owner = 1; owner <= owners.get(); owner++) {
@@ -153,7 +154,7 @@ final class KeyspaceLock {
             while ((entry & 1) != 0 && isInProgress(owner, entry) && !timedOut) {
                 LockSupport.parkNanos(this, SHORT_SLEEP_NANOS);
                 interrupted |= Thread.interrupted();
-                timedOut = System.nanoTime() - begunNanos > nanos;
+                timedOut = Stopwatch.nanos() - begunNanos > nanos;
             }
         }
         if (interrupted) {
@@ -172,7 +173,7 @@ final class KeyspaceLock {
      * ended.
      */
     BlockingBatch blockingBatch(int owner) {
-        return new BlockingBatch(this, owner, counted(owner) - 1 | 1, System.nanoTime());
+        return new BlockingBatch(this, owner, counted(owner) - 1 | 1, Stopwatch.nanos());
     }
 
     // ---- exclusive
@@ -240,10 +241,10 @@ final class KeyspaceLock {
             await(() -> owed > 0);
             closer = Thread.currentThread();
         }
-        long closedNanos = System.nanoTime();
+        long closedNanos = Stopwatch.nanos();
         boolean interrupted = false;
         int inside = inside();
-        while (inside >= 0 && System.nanoTime() - closedNanos < timeoutNanos) {
+        while (inside >= 0 && Stopwatch.nanos() - closedNanos < timeoutNanos) {
             LockSupport.parkNanos(this, SLEEP_NANOS);
             interrupted |= Thread.interrupted();
             inside = inside();
@@ -259,7 +260,7 @@ final class KeyspaceLock {
         long entry = counted(inside);
         open();
         timeoutNanos = Math.min(2 * timeoutNanos, MAX_TIMEOUT_NANOS);
-        long now = System.nanoTime();
+        long now = Stopwatch.nanos();
         BlockingBatch found = new BlockingBatch(this, inside, entry - 1 | 1, now + OPEN_SHARE * (now - closedNanos));
         longRunning = found;
         return found;

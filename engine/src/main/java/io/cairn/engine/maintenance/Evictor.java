@@ -9,6 +9,7 @@ import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyUsage;
 import io.cairn.engine.rows.RowCursor;
+import io.cairn.wal.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -128,18 +129,19 @@ public final class Evictor {
     }
 
     /** Runs one round of eviction in the caller's private batch and returns whether more may be needed. */
-    boolean runOnce(CommandBatch batch, long nowMillis) {
+    boolean runOnce(CommandBatch batch) {
         if (!isExceeded()) {
             lastExceededAtMillis = -1;
             currentExceededMillis.set(0);
             return false;
         }
-        long elapsed = lastExceededAtMillis < 0 ? 0 : Math.max(0, nowMillis - lastExceededAtMillis);
+        long nowMillis = context.clock().monotonicMillis();
+        long elapsed = lastExceededAtMillis < 0 ? 0 : nowMillis - lastExceededAtMillis;
         lastExceededAtMillis = nowMillis;
         currentExceededMillis.addAndGet(elapsed);
         totalExceededMillis.addAndGet(elapsed);
         long before = evicted();
-        batch.begin(nowMillis);
+        batch.begin();
         try {
             relieve(batch);
             batch.commit();
@@ -158,7 +160,7 @@ public final class Evictor {
         }
         settle(usage);
         long wanted = excessBytes();
-        long deadline = System.nanoTime() + SLICE_NANOS;
+        long deadline = Stopwatch.nanos() + SLICE_NANOS;
         int keys = 0;
         for (int misses = 0; wanted > 0 && keys < KEYS_MAX && misses < MISSES_MAX; ) {
             List<Candidate> candidates = candidates(batch, now, usage);
@@ -170,7 +172,7 @@ public final class Evictor {
             }
             wanted -= freed;
             misses = freed > 0 ? 0 : misses + 1;
-            if (candidates.isEmpty() || System.nanoTime() > deadline) {
+            if (candidates.isEmpty() || Stopwatch.nanos() > deadline) {
                 break;
             }
         }

@@ -11,6 +11,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.hash.Hashes;
+import io.cairn.wal.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -24,7 +25,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,7 +70,7 @@ final class Expirer {
 
     private final EngineContext context;
     private final CommandBatch batch;
-    private final LongSupplier wallMillis;
+
     private final Queue<ExpiredKey> keys = new ConcurrentLinkedQueue<>();
     private final AtomicInteger keysLeft = new AtomicInteger();
     private volatile boolean behind;
@@ -89,10 +89,9 @@ final class Expirer {
     private int fieldsLeft;
     private long version = NO_VERSION; // of the hash that the previous batch worked on
 
-    Expirer(EngineContext context, LongSupplier wallMillis) {
+    Expirer(EngineContext context) {
         this.context = context;
         this.batch = new CommandBatch(context, true);
-        this.wallMillis = wallMillis;
     }
 
     /** Keys deleted by active expiry, that is, before a command accessed them. */
@@ -134,7 +133,7 @@ final class Expirer {
             return false;
         }
         nextMillis = 0;
-        long now = wallMillis.getAsLong();
+        long now = context.clock().wallMillis();
         try {
             if (keysLeft.get() <= MAX_LOOKUPS / 2 && hashes.size() <= LOOKUPS_PER_ITERATION) {
                 batch.begin(now);
@@ -266,7 +265,7 @@ final class Expirer {
 
     private void deleteFields(long now, List<ExpiredKey> stale) {
         fieldsLeft = fieldsPerBatch;
-        long startNanos = System.nanoTime();
+        long startNanos = Stopwatch.nanos();
         AppliedState state = context.keyspace().state();
         for (int i = 0; i < KEYS_PER_TURN && fieldsLeft > 0 && !hashes.isEmpty(); i++) {
             ExpiredKey entry = hashes.remove();
@@ -285,7 +284,7 @@ final class Expirer {
             }
         }
         if (fieldsLeft <= 0) {
-            adapt(System.nanoTime() - startNanos);
+            adapt(Stopwatch.nanos() - startNanos);
         } else {
             version = NO_VERSION;
         }

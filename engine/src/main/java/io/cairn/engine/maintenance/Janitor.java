@@ -8,6 +8,8 @@ import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.rows.KeyUsage;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.PeriodicTask;
+import io.cairn.wal.time.Clock;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -47,7 +49,7 @@ public final class Janitor {
     private final ActiveGeneration active;
     private final Evictor evictor;
     private final EngineContext context;
-    private final LongSupplier wallMillis;
+    private final Clock clock;
     private final FreeSpace space;
     private final Expirer expirer;
     private final TtlStatistics ttlStatistics;
@@ -65,9 +67,9 @@ public final class Janitor {
         this.active = active;
         this.evictor = evictor;
         this.context = context;
-        this.wallMillis = options.clock()::wallMillis;
+        this.clock = context.clock();
         space = new FreeSpace(context, options, active::usableBytes);
-        expirer = new Expirer(context, options.clock()::wallMillis);
+        expirer = new Expirer(context);
         ttlStatistics = new TtlStatistics(context);
         evicting = new CommandBatch(context, true);
         collector = new Collector(context);
@@ -118,7 +120,7 @@ public final class Janitor {
 
     /** Returns the approximate average TTL in milliseconds of a database's expiring keys, or 0 if there are none. */
     public long averageTimeToLive(int db) {
-        return ttlStatistics.average(db, wallMillis.getAsLong());
+        return ttlStatistics.average(db, clock.wallMillis());
     }
 
     /** Returns a recent count of a database's hashes that have expiring fields. */
@@ -185,14 +187,14 @@ public final class Janitor {
     private long delayMillis() {
         boolean isWritten =
                 !context.primary() || !context.keyspace().state().imports().isEmpty() || ttlStatistics.isScanning();
-        long untilDue = expirer.nextMillis() - wallMillis.getAsLong();
+        long untilDue = expirer.nextMillis() - clock.wallMillis();
         return isWritten ? TICK_MILLIS : Math.max(TICK_MILLIS, Math.min(period.getAsLong(), untilDue));
     }
 
     private boolean checkAndWake() {
         space.check();
         others.forEach(Task::wakeIfWritten);
-        if (wallMillis.getAsLong() >= expirer.nextMillis() || ttlStatistics.isScanning()) {
+        if (clock.wallMillis() >= expirer.nextMillis() || ttlStatistics.isScanning()) {
             deletions.thread.wake();
         }
         return false;
@@ -208,11 +210,11 @@ public final class Janitor {
     private boolean deleteKeys() {
         KeyUsage usage = context.keyspace().store().usage();
         if (usage != null) {
-            usage.clock().at(wallMillis.getAsLong(), context.usageForm());
+            usage.clock().at(clock.monotonicMillis(), context.usageForm());
         }
         boolean hasMoreToExpire = runSlice(() -> expires && expirer.runOnce());
-        boolean hasMoreToEvict = runSlice(() -> evictor.runOnce(evicting, wallMillis.getAsLong()));
-        ttlStatistics.runOnce(wallMillis.getAsLong());
+        boolean hasMoreToEvict = runSlice(() -> evictor.runOnce(evicting));
+        ttlStatistics.runOnce();
         return hasMoreToExpire || hasMoreToEvict;
     }
 
@@ -221,12 +223,12 @@ public final class Janitor {
      * whether work remains.
      */
     private boolean runSlice(BooleanSupplier step) {
-        long until = System.nanoTime() + SLICE_NANOS;
+        long until = Stopwatch.nanos() + SLICE_NANOS;
         for (int done = 1; step.getAsBoolean(); done++) {
-            while (!closed && context.keyspace().isBehind() && System.nanoTime() - until < 0) {
+            while (!closed && context.keyspace().isBehind() && Stopwatch.nanos() - until < 0) {
                 LockSupport.parkNanos(this, BEHIND_NANOS); // throttled like client writes, and no longer
             }
-            if (closed || done >= MIN_STEPS && System.nanoTime() - until >= 0) {
+            if (closed || done >= MIN_STEPS && Stopwatch.nanos() - until >= 0) {
                 return true;
             }
         }
@@ -247,7 +249,7 @@ public final class Janitor {
     private boolean reclaimDeleted() {
         Keyspace keyspace = context.keyspace();
         if (keyspace.failure() == null && space.spareBytes() >= 0) { // on a nearly full disk, Reclaimer compacts
-            keyspace.store().reclaimDeleted(wallMillis.getAsLong(), space::spareBytes);
+            keyspace.store().reclaimDeleted(clock.monotonicMillis(), space::spareBytes);
         }
         return false;
     }

@@ -37,7 +37,7 @@ final class LogRetentionTask {
     private final FreeSpace space;
     private long flushedMillis;
     private final AtomicBoolean keeping = new AtomicBoolean();
-    private volatile long notBeforeNanos = System.nanoTime();
+    private volatile long notBeforeNanos;
     private boolean isRetaining = true;
     private volatile boolean isKeeping = true;
 
@@ -46,7 +46,7 @@ final class LogRetentionTask {
         this.context = context;
         this.options = options;
         this.space = space;
-        this.flushedMillis = options.clock().wallMillis();
+        this.flushedMillis = context.clock().monotonicMillis();
     }
 
     void runOnce() throws IOException {
@@ -60,7 +60,7 @@ final class LogRetentionTask {
             keepMemory(keyspace, wal.retentionBytes());
         } else if (isSound && isFlushDue(keyspace)) {
             retain(keyspace, wal); // first, because the flush may take long
-            flushedMillis = options.clock().wallMillis();
+            flushedMillis = context.clock().monotonicMillis();
             flush(keyspace);
         }
         if (!options.memory()) {
@@ -74,7 +74,7 @@ final class LogRetentionTask {
         long max = space.missingBytes() > 0
                 ? Math.min(options.replayBytesMax(), options.wal().segmentBytes())
                 : options.replayBytesMax();
-        boolean isLongAgo = Math.abs(options.clock().wallMillis() - flushedMillis) >= EARLY_MILLIS;
+        boolean isLongAgo = context.clock().monotonicMillis() - flushedMillis >= EARLY_MILLIS;
         boolean isWalLong =
                 keyspace.state().offset() - keyspace.durableOffset() > (isLongAgo ? Math.min(EARLY_BYTES, max) : max);
         return isWalLong && !keyspace.store().isFlushing() || !keyspace.isIdentityDurable();
@@ -82,7 +82,7 @@ final class LogRetentionTask {
 
     private void retain(Keyspace keyspace, Wal wal) throws IOException {
         try {
-            wal.retain(options.clock().wallMillis(), space.missingBytes());
+            wal.retain(context.clock().wallMillis(), space.missingBytes());
             isRetaining = true;
         } catch (IOException e) {
             if (context.keyspace() != keyspace) {
@@ -113,7 +113,7 @@ final class LogRetentionTask {
         long bytesMax =
                 retainedBytes > 0 ? retainedBytes : WalOptions.defaults().retentionBytes();
         boolean isDue = keyspace.state().offset() - active.kept() > bytesMax;
-        if (isDue && System.nanoTime() - notBeforeNanos >= 0 && keeping.compareAndSet(false, true)) {
+        if (isDue && context.clock().monotonicNanos() - notBeforeNanos >= 0 && keeping.compareAndSet(false, true)) {
             Thread thread = new Thread(this::keepRows, "image");
             thread.setDaemon(true);
             thread.start();
@@ -125,7 +125,7 @@ final class LogRetentionTask {
             active.keepRows();
             isKeeping = true;
         } catch (IOException | RuntimeException | Error e) {
-            notBeforeNanos = System.nanoTime() + RETRY_NANOS;
+            notBeforeNanos = context.clock().monotonicNanos() + RETRY_NANOS;
             if (isKeeping) {
                 LOG.warn("failed to write the image of the in-memory data; keeping the WAL and will retry", e);
             }

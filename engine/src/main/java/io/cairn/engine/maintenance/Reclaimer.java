@@ -3,6 +3,7 @@ package io.cairn.engine.maintenance;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
+import io.cairn.wal.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,14 +22,14 @@ final class Reclaimer {
     private long seen = -1;
     private long reclaimed = -1;
     private volatile boolean working;
-    private volatile long notBeforeNanos = System.nanoTime();
+    private volatile long notBeforeNanos = Stopwatch.nanos();
 
     /** Starts a compaction if there is new space to reclaim. Called at each check while the disk is nearly full. */
     void check(Keyspace keyspace) {
         long offset = keyspace.state().offset();
         boolean paused = offset == seen;
         seen = offset;
-        if (!paused || offset == reclaimed || working || System.nanoTime() - notBeforeNanos < 0) {
+        if (!paused || offset == reclaimed || working || Stopwatch.nanos() - notBeforeNanos < 0) {
             return;
         }
         reclaimed = offset;
@@ -39,18 +40,18 @@ final class Reclaimer {
     }
 
     private void reclaim(Keyspace keyspace) {
-        long started = System.nanoTime();
+        long started = Stopwatch.nanos();
         try {
             keyspace.store().compact();
             LOG.info(
                     "compacted to reclaim disk space millis={}",
-                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started));
+                    TimeUnit.NANOSECONDS.toMillis(Stopwatch.nanos() - started));
         } catch (StoreFullException e) {
             LOG.debug("compaction is postponed until there is enough disk space", e);
         } catch (StorageException e) {
             LOG.warn("compaction to reclaim disk space failed", e);
         } finally {
-            long ended = System.nanoTime();
+            long ended = Stopwatch.nanos();
             notBeforeNanos = ended + (ended - started);
             working = false;
         }

@@ -60,18 +60,19 @@ final class TtlStatistics {
     }
 
     /** Continues the scan, or starts one if the pause is over. */
-    void runOnce(long nowMillis) {
+    void runOnce() {
+        long nowMillis = context.clock().monotonicMillis();
         long written = context.keyspace().state().offset();
         if (!isScanning) {
             long pauseMillis = Math.max(MIN_PAUSE_MILLIS, PAUSE_FACTOR * (endedMillis - beganMillis));
-            if (written == offset || Math.abs(nowMillis - endedMillis) < pauseMillis) {
+            if (written == offset || nowMillis - endedMillis < pauseMillis) {
                 return;
             }
             offset = written;
             beganMillis = nowMillis;
             isScanning = true;
         }
-        batch.begin(nowMillis);
+        batch.begin();
         try {
             walk(nowMillis);
         } finally {
@@ -82,7 +83,7 @@ final class TtlStatistics {
     private void walk(long nowMillis) {
         AppliedState state = context.keyspace().state();
         if (from.length == 0) {
-            from = ByteBuffer.allocate(Long.BYTES).putLong(nowMillis).array();
+            from = ByteBuffer.allocate(Long.BYTES).putLong(batch.nowMillis()).array();
             sums = new double[state.databases()];
             counts = new long[state.databases()];
             hashCounts = new long[state.databases()];

@@ -15,6 +15,7 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.wal.ExaminedLog;
 import io.cairn.wal.LogIdentity;
+import io.cairn.wal.time.Stopwatch;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,7 +71,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     private long reachedPosition;
     private int reachedDb = -1;
     private long commandsFrom;
-    private long keptNanos = System.nanoTime();
+    private long keptNanos = Stopwatch.nanos();
 
     private DirectoryLoad(DataDirectory data, EngineOptions options, long keepMillis, Staging staging)
             throws IOException {
@@ -243,7 +244,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     public void reached(long position, int db) {
         reachedPosition = position;
         reachedDb = db;
-        if (++steps % STEPS_EACH != 0 || System.nanoTime() - keptNanos < keepNanos) {
+        if (++steps % STEPS_EACH != 0 || Stopwatch.nanos() - keptNanos < keepNanos) {
             return;
         }
         RowStore running = store;
@@ -253,7 +254,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         } else {
             running.flush(); // the rows include their position
         }
-        keptNanos = System.nanoTime();
+        keptNanos = Stopwatch.nanos();
     }
 
     @Override

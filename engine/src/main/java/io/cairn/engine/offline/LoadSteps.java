@@ -6,8 +6,10 @@ package io.cairn.engine.offline;
  * <p><i>Confined to the loading thread.</i>
  */
 public interface LoadSteps {
-    /** For a load that starts from the beginning and cannot be resumed. */
-    LoadSteps NONE = new LoadSteps() {};
+    /** For a load that starts from the beginning, at this wall time, and cannot be resumed. */
+    static LoadSteps startingAt(long begunMillis) {
+        return () -> begunMillis;
+    }
 
     /** Returns the position up to which the input is already loaded. */
     default long position() {
@@ -25,9 +27,7 @@ public interface LoadSteps {
     }
 
     /** Returns the start time of the load in Unix milliseconds. Keys that had expired by then may be skipped. */
-    default long begunMillis() {
-        return System.currentTimeMillis();
-    }
+    long begunMillis();
 
     /**
      * Reports that everything before {@code position} has been delivered. Call it after each key, and periodically

@@ -18,6 +18,7 @@ import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.ExaminedLog;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +77,7 @@ public final class DirectoryOpener {
     }
 
     public Generation open(DataDirectory.@Nullable Current current) throws IOException {
-        long started = System.nanoTime();
+        long started = Stopwatch.nanos();
         Generation generation;
         if (current == null || current.stage() == DataDirectory.Stage.MAKING) {
             generation = firstGeneration();
@@ -101,7 +102,7 @@ public final class DirectoryOpener {
                     generation.keyspace().end(),
                     replayed,
                     generation.keyspace().lagBytes(),
-                    (System.nanoTime() - started) / 1_000_000);
+                    (Stopwatch.nanos() - started) / 1_000_000);
             return generation;
         } catch (IOException | RuntimeException e) {
             generation.close();

@@ -13,6 +13,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -45,7 +46,7 @@ final class SlotConversion {
     private final Keyspace keyspace;
     private final long keys;
     private long done;
-    private long loggedNanos = System.nanoTime();
+    private long loggedNanos = Stopwatch.nanos();
 
     private SlotConversion(Keyspace keyspace) {
         this.keyspace = keyspace;
@@ -119,8 +120,8 @@ final class SlotConversion {
     }
 
     private void logProgress() {
-        if (System.nanoTime() - loggedNanos > PROGRESS_INTERVAL_NANOS) {
-            loggedNanos = System.nanoTime();
+        if (Stopwatch.nanos() - loggedNanos > PROGRESS_INTERVAL_NANOS) {
+            loggedNanos = Stopwatch.nanos();
             LOG.info("converting keys to cluster hash slots done={} keys={}", done, keys);
         }
     }

@@ -6,7 +6,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * Encodes the usage value that the in-memory store keeps per key for Redis-style LRU or LFU eviction.
  *
  * <pre>
- *   LRU   time of the last access, in tenths of a second since the clock was created
+ *   LRU   time of the last access, in tenths of a second since the clock started
  *   LFU   minute of the last decay (16 bits), logarithmic access counter (8 bits)
  * </pre>
  *
@@ -31,21 +31,19 @@ public final class UsageClock {
     private static final int TENTH_MILLIS = 100;
     private static final int MINUTE_MILLIS = 60_000;
 
-    private final long startMillis;
+    private long startMillis = -1; // confined to the thread that updates the time
     private volatile int tenths;
     private volatile int minutes;
     private volatile Form form = LAST_USED;
 
-    /** Creates a clock that starts at the given wall-clock time. */
-    public UsageClock(long startMillis) {
-        this.startMillis = startMillis;
-        at(startMillis, LAST_USED);
-    }
+    /** Creates a clock that starts at its first update. */
+    public UsageClock() {}
 
-    /** Updates the time and the encoding. Called periodically. */
+    /** Updates the monotonic time and the encoding. One thread calls it periodically. */
     public void at(long nowMillis, Form wanted) {
-        tenths = (int) Math.max(0, (nowMillis - startMillis) / TENTH_MILLIS);
-        minutes = (int) (nowMillis / MINUTE_MILLIS) & MINUTES_MASK;
+        startMillis = startMillis < 0 ? nowMillis : startMillis;
+        tenths = (int) ((nowMillis - startMillis) / TENTH_MILLIS);
+        minutes = (int) ((nowMillis - startMillis) / MINUTE_MILLIS) & MINUTES_MASK;
         form = wanted;
     }
 

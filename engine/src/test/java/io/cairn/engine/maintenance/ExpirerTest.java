@@ -13,6 +13,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.types.hash.HashEdit;
 import io.cairn.engine.types.hash.Hashes;
+import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
@@ -28,7 +29,7 @@ class ExpirerTest {
     private Path directory;
 
     private Engine open(boolean memory) throws IOException {
-        EngineOptions options = EngineOptions.defaults(directory);
+        EngineOptions options = EngineOptions.defaults(directory).withClock(TestClock.following(clock::get));
         return Engine.open(memory ? options.inMemory(false) : options, commands, SnapshotSource.NONE);
     }
 
@@ -42,7 +43,7 @@ class ExpirerTest {
     @ValueSource(booleans = {false, true})
     void whoAddsKeysDeletesSomeWhenTheJanitorFallsBehind(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
-            Expirer expirer = new Expirer(engine.context(), clock::get);
+            Expirer expirer = new Expirer(engine.context());
             CommandBatch batch = new CommandBatch(engine.context(), false);
             AppliedState state = engine.keyspace().state();
             int perMilli = 50;
@@ -78,7 +79,7 @@ class ExpirerTest {
     @ValueSource(booleans = {false, true})
     void keysDoNotWaitForTheFieldsOfALargeHash(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
-            Expirer expirer = new Expirer(engine.context(), clock::get);
+            Expirer expirer = new Expirer(engine.context());
             CommandBatch batch = new CommandBatch(engine.context(), true);
             byte[] large = "large".getBytes(US_ASCII);
             batch.begin(clock.get());
@@ -113,7 +114,7 @@ class ExpirerTest {
     @ValueSource(booleans = {false, true})
     void leavesKeysThatAreInUseForLater(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
-            Expirer expirer = new Expirer(engine.context(), clock::get);
+            Expirer expirer = new Expirer(engine.context());
             CommandBatch batch = new CommandBatch(engine.context(), true);
             set(batch, "used", 1);
             set(batch, "free", 1);

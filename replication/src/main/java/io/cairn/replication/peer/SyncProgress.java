@@ -1,7 +1,7 @@
 package io.cairn.replication.peer;
 
+import io.cairn.wal.time.Clock;
 import java.util.Locale;
-import java.util.function.LongSupplier;
 
 /**
  * How much of a snapshot has been transferred, and how long the rest takes at the rate of the last 10 to 20 seconds.
@@ -17,25 +17,25 @@ public final class SyncProgress {
     private record Sample(long millis, long done) {}
 
     private final long total;
-    private final LongSupplier wallMillis;
+    private final Clock clock;
     private Sample older;
     private Sample newer;
     private long done;
     private boolean isFinished;
 
     /** Starts measuring at {@code done} of {@code total}, in any unit. A total of 0 or less means unknown. */
-    public SyncProgress(long done, long total, LongSupplier wallMillis) {
+    public SyncProgress(long done, long total, Clock clock) {
         this.total = total;
-        this.wallMillis = wallMillis;
+        this.clock = clock;
         this.done = done;
-        this.older = new Sample(wallMillis.getAsLong(), done);
+        this.older = new Sample(clock.monotonicMillis(), done);
         this.newer = older;
     }
 
     /** Records the amount done so far. Returns true at most once in 10 seconds, when it should be logged. */
     public synchronized boolean advance(long doneSoFar) {
         done = doneSoFar;
-        long now = wallMillis.getAsLong();
+        long now = clock.monotonicMillis();
         if (now - newer.millis() < SAMPLE_MILLIS || done == newer.done()) {
             return false;
         }
@@ -62,7 +62,7 @@ public final class SyncProgress {
         if (isFinished) {
             return 0;
         }
-        long millis = Math.max(0, wallMillis.getAsLong() - older.millis());
+        long millis = clock.monotonicMillis() - older.millis();
         if (total <= 0 || done <= older.done()) {
             return -1;
         }

@@ -93,7 +93,7 @@ public final class AckWaiters {
 
     /**
      * Creates a waiter. {@code done} is called once, on an arbitrary thread: when {@code wanted} is reached, at
-     * {@code deadlineMillis} (wall clock; Long.MAX_VALUE for no deadline), or with {@link Reached#NO_PRIMARY}.
+     * {@code deadlineMillis} (monotonic; Long.MAX_VALUE for no deadline), or with {@link Reached#NO_PRIMARY}.
      */
     public Waiter waiter(Wanted wanted, long deadlineMillis, Consumer<Reached> done) {
         return new Waiter(wanted, deadlineMillis, done);

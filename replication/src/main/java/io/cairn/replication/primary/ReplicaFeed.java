@@ -112,7 +112,7 @@ public final class ReplicaFeed {
         return synced >= offset;
     }
 
-    /** The wall-clock time of the last message from the replica. */
+    /** The monotonic time of the last message from the replica. */
     public long lastReceivedMillis() {
         return lastReceivedMillis;
     }

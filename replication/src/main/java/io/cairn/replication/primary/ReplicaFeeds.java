@@ -16,6 +16,7 @@ import io.cairn.wal.LogTruncatedException;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Subscription;
 import io.cairn.wal.Wal;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -29,7 +30,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +53,7 @@ public final class ReplicaFeeds {
     private final Engine engine;
     private final Supplier<ReplicationSettings> settings;
     private final Executor snapshots;
-    private final LongSupplier wallMillis;
+    private final Clock clock;
     private final SharedCheckpoints checkpoints;
     private final SnapshotThrottle throttle;
     private final CopyOnWriteArrayList<ReplicaFeed> feeds = new CopyOnWriteArrayList<>();
@@ -75,16 +75,14 @@ public final class ReplicaFeeds {
 
     /**
      * @param snapshots runs tasks that send snapshots, clean up after them or read the WAL, each on its own thread
-     * @param wallMillis wall clock
      */
-    public ReplicaFeeds(
-            Engine engine, Supplier<ReplicationSettings> settings, Executor snapshots, LongSupplier wallMillis) {
+    public ReplicaFeeds(Engine engine, Supplier<ReplicationSettings> settings, Executor snapshots) {
         this.engine = engine;
         this.settings = settings;
         this.snapshots = snapshots;
-        this.wallMillis = wallMillis;
-        this.checkpoints = new SharedCheckpoints(engine, settings, snapshots, wallMillis);
-        this.throttle = new SnapshotThrottle(settings, wallMillis);
+        this.clock = engine.clock();
+        this.checkpoints = new SharedCheckpoints(engine, settings, snapshots);
+        this.throttle = new SnapshotThrottle(settings, clock);
         this.batch = new CommandBatch(engine.context(), true);
         for (Resync.Reason reason : Resync.Reason.values()) {
             decisions.put(reason, new LongAdder());
@@ -156,7 +154,7 @@ public final class ReplicaFeeds {
             return null;
         }
         watch(wal);
-        ReplicaFeed feed = new ReplicaFeed(this, peer, hello, wal, wallMillis.getAsLong());
+        ReplicaFeed feed = new ReplicaFeed(this, peer, hello, wal, clock.monotonicMillis());
         LogIdentity identity = engine.identity();
         List<String> ids = new ArrayList<>(List.of(id == null ? "?" : id));
         if (!ids.contains("?")) {
@@ -266,7 +264,7 @@ public final class ReplicaFeeds {
             return "This replica has only received the stream up to offset " + wal.end();
         }
         long logBytesMax = settings.get().replicaLogBytesMax();
-        long wait = fullSyncBackoff.waitMillis(feed.name(), logBytesMax, wallMillis.getAsLong());
+        long wait = fullSyncBackoff.waitMillis(feed.name(), logBytesMax, clock.monotonicMillis());
         if (wait <= 0 || feed.hello().rdbOnly()) {
             return null;
         }
@@ -362,9 +360,9 @@ public final class ReplicaFeeds {
             lease = resumed != null ? resumed : acquire(feed, isPsync);
             long offset = lease.checkpoint().state().offset();
             output = new SnapshotOutput(
-                    feed.peer(), settings.get().timeoutMillis(), throttle, wallMillis, () -> engine.offset() - offset);
+                    feed.peer(), settings.get().timeoutMillis(), throttle, clock, () -> engine.offset() - offset);
             SnapshotSender sender =
-                    new SnapshotSender(feed.name(), feed.hello(), lease.checkpoint(), start, output, wallMillis);
+                    new SnapshotSender(feed.name(), feed.hello(), lease.checkpoint(), start, output, clock);
             send(feed, lease, sender, isPsync, reason);
         } catch (IOException | RuntimeException | Error e) {
             LOG.warn("cannot send snapshot replica={} reason=\"{}\"", feed.name(), e.toString());
@@ -403,13 +401,13 @@ public final class ReplicaFeeds {
                 sender.cancel();
             }
         });
-        long startedMillis = wallMillis.getAsLong();
+        long startedMillis = clock.monotonicMillis();
         if (token != null) {
             sender.sendChunks(token, reason, snapshots);
         } else if (withMark) {
-            sender.sendUntilMark(engine.options().newId().get(), sender.header(startedMillis));
+            sender.sendUntilMark(engine.options().newId().get(), sender.header(clock.wallMillis()));
         } else {
-            sender.sendWithLength(engine.options().directory(), sender.header(startedMillis));
+            sender.sendWithLength(engine.options().directory(), sender.header(clock.wallMillis()));
         }
         sender.progress().finish();
         onPeerThread(feed, () -> feed.sent(token != null || withMark));
@@ -418,7 +416,7 @@ public final class ReplicaFeeds {
                 feed.name(),
                 lease.checkpoint().keys(),
                 sender.output().sentBytes(),
-                wallMillis.getAsLong() - startedMillis);
+                clock.monotonicMillis() - startedMillis);
     }
 
     private interface PeerTask {
@@ -519,7 +517,7 @@ public final class ReplicaFeeds {
 
     /** The number of online replicas that sent a message within the last {@code lagMillis}. */
     public int goodReplicas(long lagMillis) {
-        long now = wallMillis.getAsLong();
+        long now = clock.monotonicMillis();
         int count = 0;
         for (ReplicaFeed feed : feeds) {
             if (counts(feed) && now - feed.lastReceivedMillis() <= lagMillis) {
@@ -551,7 +549,7 @@ public final class ReplicaFeeds {
 
     /** Runs periodic work: timeouts, limits and pings. */
     public void tick() {
-        long now = wallMillis.getAsLong();
+        long now = clock.monotonicMillis();
         ReplicationSettings current = settings.get();
         for (ReplicaFeed feed : feeds) {
             feed.peer().execute(() -> feed.tick(now, current.timeoutMillis(), current.replicaLogBytesMax()));
@@ -598,7 +596,7 @@ public final class ReplicaFeeds {
     }
 
     private void logOutOfBand() {
-        batch.begin(wallMillis.getAsLong());
+        batch.begin();
         try {
             boolean mayLog = engine.context().primary() && engine.context().failure() == null;
             boolean asks = false;

@@ -5,6 +5,7 @@ import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.wal.Wal;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -13,7 +14,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -105,7 +105,7 @@ final class SharedCheckpoints {
     private final Engine engine;
     private final Supplier<ReplicationSettings> settings;
     private final Executor tasks;
-    private final LongSupplier wallMillis;
+    private final Clock clock;
 
     /** Held while a checkpoint is created, which takes long, and taken before this object's monitor. */
     private final Object creating = new Object();
@@ -114,11 +114,11 @@ final class SharedCheckpoints {
     private final Set<Shared> open = ConcurrentHashMap.newKeySet();
     private final Map<String, Resync.Reason> reasons = new LinkedHashMap<>(); // by token, oldest first
 
-    SharedCheckpoints(Engine engine, Supplier<ReplicationSettings> settings, Executor tasks, LongSupplier wallMillis) {
+    SharedCheckpoints(Engine engine, Supplier<ReplicationSettings> settings, Executor tasks) {
         this.engine = engine;
         this.settings = settings;
         this.tasks = tasks;
-        this.wallMillis = wallMillis;
+        this.clock = engine.clock();
     }
 
     /**
@@ -201,7 +201,7 @@ final class SharedCheckpoints {
     private synchronized void retain(Lease lease) {
         if (lease.token != null && leases.contains(lease)) {
             Lease retained = lease(lease.shared, lease.replica, lease.token);
-            retained.suspendedMillis = wallMillis.getAsLong();
+            retained.suspendedMillis = clock.monotonicMillis();
             leases.remove(lease);
             releaseIfUnusable(retained);
             while (suspended().stream().map(each -> each.shared).distinct().count() > RETAINED_MAX) {
@@ -253,7 +253,7 @@ final class SharedCheckpoints {
             lease.close(Resync.Reason.RESUME_HISTORY_CHANGED);
         } else if (engine.offset() - lease.shared.offset() > limits.replicaLogBytesMax()) {
             lease.close(Resync.Reason.RESUME_WAL_LIMIT);
-        } else if (lease.isSuspended() && wallMillis.getAsLong() - lease.suspendedMillis >= retentionMillis) {
+        } else if (lease.isSuspended() && clock.monotonicMillis() - lease.suspendedMillis >= retentionMillis) {
             lease.close(Resync.Reason.RESUME_EXPIRED);
         }
         return !leases.contains(lease);

@@ -2,6 +2,7 @@ package io.cairn.replication.primary;
 
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.snapshot.rdb.RdbOutput;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +21,7 @@ final class SnapshotOutput implements RdbOutput {
     private final PeerChannel peer;
     private final long timeoutMillis;
     private final SnapshotThrottle throttle;
-    private final LongSupplier wallMillis;
+    private final Clock clock;
     private final LongSupplier walBytes;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
@@ -34,15 +35,11 @@ final class SnapshotOutput implements RdbOutput {
 
     /** @param walBytes the WAL that has been written since the checkpoint */
     SnapshotOutput(
-            PeerChannel peer,
-            long timeoutMillis,
-            SnapshotThrottle throttle,
-            LongSupplier wallMillis,
-            LongSupplier walBytes) {
+            PeerChannel peer, long timeoutMillis, SnapshotThrottle throttle, Clock clock, LongSupplier walBytes) {
         this.peer = peer;
         this.timeoutMillis = timeoutMillis;
         this.throttle = throttle;
-        this.wallMillis = wallMillis;
+        this.clock = clock;
         this.walBytes = walBytes;
     }
 
@@ -78,9 +75,9 @@ final class SnapshotOutput implements RdbOutput {
             lock.unlock();
         }
         sentBytes += bytes.remaining();
-        long submittedMillis = wallMillis.getAsLong();
+        long submittedMillis = clock.monotonicMillis();
         peer.execute(() -> {
-            loopMillis = wallMillis.getAsLong() - submittedMillis;
+            loopMillis = clock.monotonicMillis() - submittedMillis;
             allowsKeepalive = keepaliveMayFollow;
             peer.send(bytes);
             if (peer.isWritable()) {

@@ -14,6 +14,7 @@ import io.cairn.snapshot.rdb.RdbOrigin;
 import io.cairn.snapshot.rdb.RdbOutput;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
 import io.cairn.snapshot.rdb.RdbWriter;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -22,7 +23,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.Executor;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,7 +64,7 @@ final class SnapshotSender {
             Checkpoint checkpoint,
             ChunkPosition start,
             SnapshotOutput output,
-            LongSupplier wallMillis) {
+            Clock clock) {
         this.replica = replica;
         this.checkpoint = checkpoint;
         this.options = RdbWriteOptions.STREAM.withDialect(hello.dialect());
@@ -72,7 +72,7 @@ final class SnapshotSender {
         this.output = output;
         this.start = start;
         this.rows = checkpoint.estimatedRows();
-        this.progress = new SyncProgress(start.rows(), rows, wallMillis);
+        this.progress = new SyncProgress(start.rows(), rows, clock);
     }
 
     SnapshotOutput output() {

@@ -1,8 +1,8 @@
 package io.cairn.replication.primary;
 
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.wal.time.Clock;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -21,15 +21,15 @@ final class SnapshotThrottle {
     private static final long STEP_MILLIS = 100;
 
     private final Supplier<ReplicationSettings> settings;
-    private final LongSupplier wallMillis;
+    private final Clock clock;
     private volatile BooleanSupplier clientsWait = () -> false;
     private double excessBytes; // guarded by this, like updatedMillis
     private long updatedMillis;
 
-    SnapshotThrottle(Supplier<ReplicationSettings> settings, LongSupplier wallMillis) {
+    SnapshotThrottle(Supplier<ReplicationSettings> settings, Clock clock) {
         this.settings = settings;
-        this.wallMillis = wallMillis;
-        this.updatedMillis = wallMillis.getAsLong();
+        this.clock = clock;
+        this.updatedMillis = clock.monotonicMillis();
     }
 
     void yieldWhile(BooleanSupplier condition) {
@@ -39,8 +39,8 @@ final class SnapshotThrottle {
     /** Returns 0 and counts the bytes if they may be sent now, or else the time after which to ask again. */
     synchronized long acquire(int bytes) {
         double bytesPerMilli = settings.get().fullSyncBytesPerSecond() / 1000.0;
-        long now = wallMillis.getAsLong();
-        long elapsed = Math.max(0, now - updatedMillis);
+        long now = clock.monotonicMillis();
+        long elapsed = now - updatedMillis;
         updatedMillis = now;
         if (bytesPerMilli == 0) {
             excessBytes = 0;

@@ -42,7 +42,7 @@ public final class Leader {
 
     /** The leader's environment. It is called under the leader's monitor, and must neither block nor call back. */
     public interface Host {
-        /** The wall-clock time. */
+        /** The monotonic time. */
         long millis();
 
         /** Returns a random ID. */

@@ -63,7 +63,7 @@ final class ChunkDownload implements Download {
         this.loader = new SegmentLoader(context, staging, note, directory, segment, new Outcome());
         this.spool = new ChunkSpool(directory, staging.partBytes(), segment, start, loader::load);
         this.parser = new ChunkParser(start);
-        this.progress = new SyncProgress(0, -1, context.wallMillis());
+        this.progress = new SyncProgress(0, -1, context.clock());
     }
 
     /** Starts a download in a new generation. */
@@ -153,7 +153,7 @@ final class ChunkDownload implements Download {
         isPaused = false;
         readBytes.set(0);
         parser = new ChunkParser(position());
-        progress = new SyncProgress(position().rows(), note.snapshot().rows(), context.wallMillis());
+        progress = new SyncProgress(position().rows(), note.snapshot().rows(), context.clock());
         if (isComplete()) {
             progress.finish();
         }

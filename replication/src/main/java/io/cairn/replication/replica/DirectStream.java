@@ -1,9 +1,9 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.replay.StreamApplier;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.function.LongSupplier;
 
 /**
  * Applies the replication stream as it arrives. Used in memory mode without a WAL, where it cannot be stored first.
@@ -12,18 +12,18 @@ import java.util.function.LongSupplier;
  */
 final class DirectStream implements LinkStream {
     private final StreamApplier applier;
-    private final LongSupplier wallMillis;
+    private final Clock clock;
     private final LinkInput input = new LinkInput();
 
-    DirectStream(StreamApplier applier, LongSupplier wallMillis) {
+    DirectStream(StreamApplier applier, Clock clock) {
         this.applier = applier;
-        this.wallMillis = wallMillis;
+        this.clock = clock;
     }
 
     @Override
     public void take(ByteBuffer bytes) throws IOException {
         input.append(bytes);
-        applier.apply(input.unread(), wallMillis.getAsLong());
+        applier.apply(input.unread(), clock.wallMillis());
     }
 
     @Override

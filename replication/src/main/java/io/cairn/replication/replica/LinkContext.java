@@ -4,6 +4,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.wal.time.Clock;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -19,7 +20,6 @@ import java.util.function.Supplier;
  * @param connector opens connections and provides the link thread
  * @param snapshots runs tasks that receive snapshots, each on its own thread
  * @param settings supplies the current settings
- * @param wallMillis wall clock
  * @param random uniformly random longs, for jitter
  */
 public record LinkContext(
@@ -29,5 +29,9 @@ public record LinkContext(
         Connector connector,
         Executor snapshots,
         Supplier<ReplicationSettings> settings,
-        LongSupplier wallMillis,
-        LongSupplier random) {}
+
+        LongSupplier random) {
+    Clock clock() {
+        return engine.clock();
+    }
+}

@@ -28,12 +28,12 @@ public final class LinkStatistics {
         downSinceMillis = nowMillis;
     }
 
-    /** The wall-clock time at which the link went down; meaningless while it is up. */
+    /** The monotonic time at which the link went down; meaningless while it is up. */
     public long downSinceMillis() {
         return downSinceMillis;
     }
 
-    /** The wall-clock time at which the link came up; meaningless while it is down. */
+    /** The monotonic time at which the link came up; meaningless while it is down. */
     public long upSinceMillis() {
         return upSinceMillis;
     }
@@ -104,7 +104,7 @@ public final class LinkStatistics {
 
     void up(long nowMillis) {
         upSinceMillis = nowMillis;
-        pastDownMillis.addAndGet(Math.max(0, nowMillis - downSinceMillis));
+        pastDownMillis.addAndGet(nowMillis - downSinceMillis);
     }
 
     void down(long nowMillis) {

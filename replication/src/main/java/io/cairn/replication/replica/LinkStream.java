@@ -55,7 +55,7 @@ interface LinkStream {
         };
         return new DirectStream(
                 new StreamApplier(context.batch(), context.executor(), control, applied.offset(), applied.streamDb()),
-                context.wallMillis());
+                context.clock());
     }
 
     /**

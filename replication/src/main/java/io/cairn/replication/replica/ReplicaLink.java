@@ -14,10 +14,10 @@ import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.snapshot.chunk.CorruptChunkException;
 import io.cairn.wal.LogIdentity;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,7 +45,7 @@ public final class ReplicaLink {
     private final LinkContext context;
     private final Connector connector;
     private final Supplier<ReplicationSettings> settings;
-    private final LongSupplier wallMillis;
+    private final Clock clock;
     private final Consumer<String> historyChanged;
     private final LinkStatistics statistics;
 
@@ -94,13 +94,13 @@ public final class ReplicaLink {
         this.acknowledgements = new Acknowledgements(engine);
         this.connector = context.connector();
         this.settings = context.settings();
-        this.wallMillis = context.wallMillis();
+        this.clock = context.clock();
         this.backoff = new Backoff(context.random());
         this.backpressure = new Backpressure(engine, settings);
         this.space = new SnapshotSpace(context);
         this.historyChanged = historyChanged;
         this.resync = new ResyncPolicy(forceFullResync);
-        this.statistics = new LinkStatistics(wallMillis.getAsLong());
+        this.statistics = new LinkStatistics(clock.monotonicMillis());
         this.downloads = new Downloads(context, space, statistics);
     }
 
@@ -126,7 +126,7 @@ public final class ReplicaLink {
         return state;
     }
 
-    /** The wall-clock time at which data was last received from the primary. */
+    /** The monotonic time at which data was last received from the primary. */
     public long lastReceivedMillis() {
         return lastReceivedMillis;
     }
@@ -139,7 +139,7 @@ public final class ReplicaLink {
     /** The total time for which the link has been down, including the current outage. */
     public long downMillis() {
         return statistics.pastDownMillis()
-                + (state == LinkState.CONNECTED ? 0 : wallMillis.getAsLong() - statistics.downSinceMillis());
+                + (state == LinkState.CONNECTED ? 0 : clock.monotonicMillis() - statistics.downSinceMillis());
     }
 
     /** The length of the snapshot being received, or -1 if the primary did not announce it. */
@@ -219,7 +219,7 @@ public final class ReplicaLink {
         if (stopped) {
             return;
         }
-        long now = wallMillis.getAsLong();
+        long now = clock.monotonicMillis();
         switch (state) {
             case CONNECT -> {
                 if (now >= connectAtMillis && space.mayRetry()) {
@@ -274,7 +274,7 @@ public final class ReplicaLink {
             return;
         }
         downloads.reopen();
-        lastReceivedMillis = wallMillis.getAsLong();
+        lastReceivedMillis = clock.monotonicMillis();
         statistics.connecting();
         int current = ++attempt;
         state(LinkState.CONNECTING, "attempt=" + current);
@@ -342,7 +342,7 @@ public final class ReplicaLink {
         handshake = null;
         input.clear();
         if (state == LinkState.CONNECTED) {
-            statistics.down(wallMillis.getAsLong());
+            statistics.down(clock.monotonicMillis());
         }
         if (stopped) {
             state(LinkState.NONE, reason);
@@ -360,7 +360,7 @@ public final class ReplicaLink {
             state(LinkState.STOPPED, reason);
             return;
         }
-        connectAtMillis = wallMillis.getAsLong() + backoff.next();
+        connectAtMillis = clock.monotonicMillis() + backoff.next();
         state(LinkState.CONNECT, reason);
     }
 
@@ -382,7 +382,7 @@ public final class ReplicaLink {
                     reason);
         }
         if (state != next && next == LinkState.CONNECTED) {
-            statistics.up(wallMillis.getAsLong());
+            statistics.up(clock.monotonicMillis());
         }
         state = next;
     }
@@ -398,7 +398,7 @@ public final class ReplicaLink {
 
     private void startHandshake(PeerChannel opened) {
         channel = opened;
-        lastReceivedMillis = wallMillis.getAsLong();
+        lastReceivedMillis = clock.monotonicMillis();
         Handshake begun = new Handshake(
                 settings.get(), engine.identity(), engine.offset(), quorum.greeting(), downloads.capability());
         handshake = begun;
@@ -411,7 +411,7 @@ public final class ReplicaLink {
     }
 
     private void take(ByteBuffer bytes) {
-        lastReceivedMillis = wallMillis.getAsLong();
+        lastReceivedMillis = clock.monotonicMillis();
         guarded(() -> {
             LinkStream streaming = stream;
             if (streaming != null) {
@@ -716,18 +716,18 @@ public final class ReplicaLink {
     // ---- stream
 
     private void acknowledge(long offset) {
-        send(acknowledgements.of(offset, wallMillis.getAsLong()));
+        send(acknowledgements.of(offset, clock.monotonicMillis()));
     }
 
     private void acknowledgeProgress() {
-        if (state == LinkState.CONNECTED && acknowledgements.shouldSend(wallMillis.getAsLong())) {
+        if (state == LinkState.CONNECTED && acknowledgements.shouldSend(clock.monotonicMillis())) {
             acknowledge(engine.applied());
         }
     }
 
     private void resumeReading() {
         if (backpressure.end(channel)) {
-            lastReceivedMillis = wallMillis.getAsLong();
+            lastReceivedMillis = clock.monotonicMillis();
         }
     }
 

@@ -39,7 +39,7 @@ final class SnapshotDownload implements Download {
         this.point = point;
         this.space = space;
         this.events = events;
-        this.progress = new SyncProgress(0, -1, context.wallMillis());
+        this.progress = new SyncProgress(0, -1, context.clock());
     }
 
     @Override
@@ -88,7 +88,7 @@ final class SnapshotDownload implements Download {
                 throw new IOException("primary sent \"" + line + "\" instead of the snapshot length", e);
             }
             totalBytes = remainingBytes;
-            progress = new SyncProgress(0, totalBytes, context.wallMillis());
+            progress = new SyncProgress(0, totalBytes, context.clock());
             space.require(totalBytes);
         }
         SnapshotReception begun = new SnapshotReception(

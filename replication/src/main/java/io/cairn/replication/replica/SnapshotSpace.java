@@ -86,7 +86,7 @@ final class SnapshotSpace {
 
     private void await(long spare, long needed) {
         neededBytes = needed;
-        retryAtMillis = context.wallMillis().getAsLong() + RETRY_MILLIS;
+        retryAtMillis = context.clock().monotonicMillis() + RETRY_MILLIS;
         LOG.error(
                 "not enough disk space for the primary's snapshot; keeping the old data and retrying when space is"
                         + " available spare_bytes={} needed_bytes={}",
@@ -106,7 +106,7 @@ final class SnapshotSpace {
             LOG.warn("cannot determine the free disk space; requesting a snapshot anyway", e);
             spare = Long.MAX_VALUE;
         }
-        if (spare <= neededBytes && context.wallMillis().getAsLong() < retryAtMillis) {
+        if (spare <= neededBytes && context.clock().monotonicMillis() < retryAtMillis) {
             return false;
         }
         LOG.info(

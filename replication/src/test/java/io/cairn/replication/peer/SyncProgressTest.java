@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.wal.simulation.TestClock;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -12,7 +13,7 @@ class SyncProgressTest {
 
     @Test
     void estimatesTheTimeLeftFromTheRecentRate() {
-        SyncProgress progress = new SyncProgress(500, 1000, clock::get);
+        SyncProgress progress = new SyncProgress(500, 1000, TestClock.following(clock::get));
         assertEquals("percent=50.0 seconds_left=-1", progress.toString());
         clock.set(5_000);
         assertFalse(progress.advance(600));
@@ -29,7 +30,7 @@ class SyncProgressTest {
 
     @Test
     void reaches100OnlyAtTheEnd() {
-        SyncProgress progress = new SyncProgress(0, 10, clock::get);
+        SyncProgress progress = new SyncProgress(0, 10, TestClock.following(clock::get));
         progress.advance(12);
         assertEquals(99.9, progress.percent());
         progress.finish();

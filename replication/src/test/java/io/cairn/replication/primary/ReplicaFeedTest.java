@@ -16,6 +16,7 @@ import io.cairn.engine.rows.StoreFullException;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.wal.Region;
+import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -139,7 +140,7 @@ class ReplicaFeedTest {
                 usual.rocks(),
                 usual.replayBytesMax(),
                 0,
-                usual.clock(),
+                TestClock.stopped(NOW),
                 usual.newId(),
                 usual.limits());
         try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {
@@ -164,7 +165,7 @@ class ReplicaFeedTest {
             if (running) {
                 change.of(damaged);
             }
-            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start(), () -> NOW);
+            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start());
             Peer peer = new Peer();
             peer.writable = true;
             String id = engine.identity().id();
@@ -203,13 +204,15 @@ class ReplicaFeedTest {
     void endsAFullSynchronizationThatKeepsTooMuchLog() throws IOException {
         AtomicLong now = new AtomicLong(NOW);
         AtomicLong most = new AtomicLong(10_000);
-        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(
+                EngineOptions.defaults(directory).withClock(TestClock.following(now::get)),
+                commands,
+                SnapshotSource.NONE)) {
             ReplicaFeeds feeds = new ReplicaFeeds(
                     engine,
                     () -> new ReplicationSettings(
                             1, null, null, null, 60_000, 1L << 40, true, most.get(), 16, null, false, 0, 0),
-                    task -> new Thread(task).start(),
-                    now::get);
+                    task -> new Thread(task).start());
             for (long wait = 3_000; wait <= 12_000; wait *= 2) {
                 Peer peer = new Peer();
                 ReplicaFeed feed = begin(feeds, peer);
@@ -247,8 +250,9 @@ class ReplicaFeedTest {
     /** A client that takes a backup wants no log behind it. */
     @Test
     void snapshotAloneKeepsNoLog() throws IOException {
-        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE)) {
-            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start(), () -> NOW);
+        try (Engine engine = Engine.open(
+                EngineOptions.defaults(directory).withClock(TestClock.stopped(NOW)), commands, SnapshotSource.NONE)) {
+            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start());
             Peer peer = new Peer();
             peer.writable = true;
             ReplicaFeed feed = feeds.accept(peer, ReplicaHello.NONE.withRdbOnly(true), "?", -1);
@@ -263,8 +267,9 @@ class ReplicaFeedTest {
     /** The last byte is not there yet; the replica would take everything anew for it. */
     @Test
     void replicaThatHasLessThanItsOwnOnesTellsThemToWait() throws IOException {
-        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE)) {
-            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run, () -> NOW);
+        try (Engine engine = Engine.open(
+                EngineOptions.defaults(directory).withClock(TestClock.stopped(NOW)), commands, SnapshotSource.NONE)) {
+            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
             write(engine, 1);
             engine.follow();
             Peer peer = new Peer();
@@ -279,7 +284,7 @@ class ReplicaFeedTest {
     void sendsNothingOfAHistoryThatTheReplicaDoesNotFollow() throws IOException {
         try (Engine engine =
                 Engine.open(EngineOptions.defaults(directory).inMemory(true), commands, SnapshotSource.NONE)) {
-            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run, () -> NOW);
+            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
             CommandBatch batch = new CommandBatch(engine.context(), true);
             commands.run(batch, NOW, 0, "SET", "old", "1");
             batch.commit();
@@ -313,8 +318,12 @@ class ReplicaFeedTest {
                 throw new StoreFullException("no room");
             }
         };
-        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE, disk)) {
-            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run, now::get);
+        try (Engine engine = Engine.open(
+                EngineOptions.defaults(directory).withClock(TestClock.following(now::get)),
+                commands,
+                SnapshotSource.NONE,
+                disk)) {
+            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
             write(engine, 1);
             ReplicaFeed feed = feeds.accept(
                     new Peer(), ReplicaHello.NONE, engine.identity().id(), engine.offset() + 1);

@@ -16,6 +16,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.wal.Pin;
+import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,8 +44,8 @@ class SharedCheckpointsTest {
     private SharedCheckpoints checkpoints;
 
     private Checkpoint interrupt(EngineOptions options) throws IOException {
-        engine = Engine.open(options, commands, SnapshotSource.NONE);
-        checkpoints = new SharedCheckpoints(engine, () -> SETTINGS, Runnable::run, clock::get);
+        engine = Engine.open(options.withClock(TestClock.following(clock::get)), commands, SnapshotSource.NONE);
+        checkpoints = new SharedCheckpoints(engine, () -> SETTINGS, Runnable::run);
         SharedCheckpoints.Lease lease = checkpoints.acquire("replica", TOKEN);
         lease.suspend();
         lease.close(); // has no effect any more

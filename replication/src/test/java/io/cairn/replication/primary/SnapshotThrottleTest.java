@@ -3,6 +3,7 @@ package io.cairn.replication.primary;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.wal.simulation.TestClock;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -14,7 +15,7 @@ class SnapshotThrottleTest {
     private final SnapshotThrottle throttle = new SnapshotThrottle(
             () -> new ReplicationSettings(
                     1, null, null, null, 1, 1, true, LOG_BYTES_MAX, 16, null, false, limit.get(), 0),
-            clock::get);
+            TestClock.following(clock::get));
 
     private long millisToSend(int writes, int bytes) {
         long start = clock.get();

@@ -169,7 +169,6 @@ class ChunkDownloadTest {
                 new Network(),
                 onSnapshot::add,
                 () -> ReplicationSettings.defaults(1),
-                clock::get,
                 () -> 0);
         Voter voter = new Voter(new EngineNode(engine, () -> QuorumSettings.DEFAULTS), VoterState.NONE);
         link = new ReplicaLink("primary", 1, false, context, voter, reason -> {});

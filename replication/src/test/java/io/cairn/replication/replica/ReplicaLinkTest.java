@@ -22,6 +22,7 @@ import io.cairn.snapshot.rdb.RdbOutput;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
 import io.cairn.snapshot.rdb.RdbWriter;
 import io.cairn.wal.Region;
+import io.cairn.wal.simulation.TestClock;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -61,7 +62,10 @@ class ReplicaLinkTest {
 
     @BeforeEach
     void open() throws IOException {
-        engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE);
+        engine = Engine.open(
+                EngineOptions.defaults(directory).withClock(TestClock.following(clock::get)),
+                commands,
+                SnapshotSource.NONE);
         ReplicationSettings settings = ReplicationSettings.defaults(1);
         link = new ReplicaLink(
                 "primary",
@@ -74,7 +78,6 @@ class ReplicaLinkTest {
                         new Network(),
                         onSnapshot::add,
                         () -> settings,
-                        clock::get,
                         () -> 0),
                 new Voter(new EngineNode(engine, () -> QuorumSettings.DEFAULTS), VoterState.NONE),
                 reason -> {});

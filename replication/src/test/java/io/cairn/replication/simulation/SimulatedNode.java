@@ -41,6 +41,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Random;
 
 /**
  * A node of a simulation: an engine on disk, its replication, and the few commands of a primary's handshake.
@@ -55,6 +56,8 @@ final class SimulatedNode {
     private static final long REPLAY_BYTES_MAX = 5_000;
 
     private final World world;
+    private final TestClock clock;
+    private final Random clockSteps; // separate, so that a seed causes the same other events with and without steps
     private final int port;
     private final Path home;
     private final boolean memory;
@@ -78,6 +81,8 @@ final class SimulatedNode {
     SimulatedNode(World world, int port, Path directory, boolean memory, int acks) throws IOException {
         this.acks = acks;
         this.world = world;
+        this.clock = TestClock.following(world::millis);
+        this.clockSteps = new Random(port);
         this.port = port;
         this.home = directory;
         this.directory = directory;
@@ -97,7 +102,7 @@ final class SimulatedNode {
                 chosen.rocks(),
                 REPLAY_BYTES_MAX,
                 0,
-                TestClock.following(world::millis),
+                clock,
                 chosen.newId(),
                 Limits.DEFAULT);
         engine = Engine.open(options, commands, SnapshotSource.NONE);
@@ -120,7 +125,7 @@ final class SimulatedNode {
                 false,
                 0,
                 3_000);
-        ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> settings, world::snapshot, world::millis);
+        ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> settings, world::snapshot);
         replication = new Replication(
                 engine,
                 feeds,
@@ -131,7 +136,6 @@ final class SimulatedNode {
                         new Network(),
                         world::snapshot,
                         () -> settings,
-                        world::millis,
                         world.random()::nextLong),
                 () -> QuorumSettings.DEFAULTS,
                 (host, toPort) -> {});
@@ -172,6 +176,7 @@ final class SimulatedNode {
 
     private void tick(Replication ticked) {
         if (up && ticked == replication) {
+            clock.stepWallSometimes(clockSteps, 20);
             ticked.tick();
             keepEarlierRows();
             world.after(100, () -> tick(ticked));
@@ -277,7 +282,7 @@ final class SimulatedNode {
 
     /** Whether either database that {@link #write} uses has the key. */
     boolean has(String key) {
-        batch.begin(world.millis());
+        batch.begin();
         try {
             return batch.read(0, key.getBytes(US_ASCII)) != null || batch.read(1, key.getBytes(US_ASCII)) != null;
         } finally {
@@ -302,7 +307,7 @@ final class SimulatedNode {
     }
 
     void write(String... words) {
-        commands.run(batch, world.millis(), world.random().nextInt(2), words);
+        commands.run(batch, clock.wallMillis(), world.random().nextInt(2), words);
         batch.commit();
     }
 

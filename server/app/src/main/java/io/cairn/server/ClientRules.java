@@ -24,6 +24,7 @@ import io.cairn.server.pubsub.Broker;
 import io.cairn.server.replication.RoleRules;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Sessions;
+import io.cairn.wal.time.Clock;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,7 @@ final class ClientRules implements Clients, Policy {
     private final RoleRules role;
     private final Loading loading;
     private final Broker broker;
+    private final Clock clock;
     private final Evictor evictor;
     private final Janitor janitor;
     private final CommittedOffset committed;
@@ -72,6 +74,7 @@ final class ClientRules implements Clients, Policy {
         this.savePoints = savePoints;
         this.loading = loading;
         this.broker = broker;
+        this.clock = engine.clock();
         this.evictor = engine.evictor();
         this.janitor = engine.janitor();
         this.committed = engine.context().committed();
@@ -90,7 +93,8 @@ final class ClientRules implements Clients, Policy {
 
     @Override
     public @Nullable String refuses(boolean loopback) {
-        if (sessions.count() >= maxClients && !(!users.first().isOpen() && sessions.closeOldestUnauthenticated())) {
+        if (sessions.count() >= maxClients
+                && !(!users.first().isOpen() && sessions.closeOldestUnauthenticated(clock.monotonicMillis()))) {
             return "ERR max number of clients reached";
         }
         return isProtected && !loopback && users.first().isOpen() ? PROTECTED : null;

@@ -88,7 +88,7 @@ final class InfoSections {
                     "tls_cert_" + expiry.use(),
                     new InfoValues()
                             .add("expires_at", time)
-                            .add("expires_in", time - System.currentTimeMillis() / 1000)
+                            .add("expires_in", time - engine.clock().wallMillis() / 1000)
                             .add("lifetime", expiry.lifetime().toSeconds())
                             .add("subject", expiry.subject())); // last, because it may contain commas
         }

@@ -83,13 +83,13 @@ public final class Server implements AutoCloseable {
 
     private final Configuration configuration;
     private final Engine engine;
-    private final Counters counters = new Counters();
-    private final Rates rates = new Rates(counters);
+    private final Counters counters;
+    private final Rates rates;
     private final Sessions sessions = new Sessions();
     private final Broker broker;
     private final StreamExecutor executor;
     private final Pause pause = new Pause();
-    private final Loading loading = new Loading();
+    private final Loading loading;
     private final Waiters waiters = new Waiters();
     private final MigrateCommand migrate;
     private final Scripts scripts;
@@ -119,6 +119,9 @@ public final class Server implements AutoCloseable {
         this.broker = broker;
         this.engine = engine;
         this.executor = executor;
+        counters = new Counters(engine.clock());
+        rates = new Rates(counters);
+        loading = new Loading(engine.clock());
         Users users = new Users(configuration, this::table);
         users.follow(new ClientsOfUsers(sessions, broker));
         AccessLog accessLog = new AccessLog(counters, () -> configuration.count(Directives.ACLLOG_LEN));
@@ -290,9 +293,9 @@ public final class Server implements AutoCloseable {
         Succession succession = new Succession();
         StreamExecutor executor = new StreamExecutor(
                 new CommandTable(ReplicatedCommands.replayed(broker, FunctionEngine.TRUSTING, succession)),
-                new Counters());
+                new Counters(clock));
         configuration.follow(Directives.PROPAGATION_ERRORS, value -> executor.skipErrors(value.equals("ignore")));
-        DumpFile dump = new DumpFile(configuration);
+        DumpFile dump = new DumpFile(configuration, clock);
         Engine engine = Engine.take(settings.options().withClock(clock), executor, steps);
         Server server;
         try {
@@ -314,9 +317,9 @@ public final class Server implements AutoCloseable {
 
     /** Assembles a server that neither listens nor recovers, and returns its commands. */
     static CommandTable commands(Configuration configuration) throws IOException {
-        StreamExecutor executor = new StreamExecutor(new CommandTable(List.of()), new Counters());
+        StreamExecutor executor = new StreamExecutor(new CommandTable(List.of()), new Counters(Clock.SYSTEM));
         try (Engine engine = Engine.take(new EngineSettings(configuration).options(), executor, StepObserver.NONE)) {
-            DumpFile dump = new DumpFile(configuration);
+            DumpFile dump = new DumpFile(configuration, engine.clock());
             Server server = new Server(configuration, engine, executor, dump, new Broker(), (save, force) -> {}, null);
             server.stopServices();
             return server.table();

@@ -22,13 +22,14 @@ final class ServerSection {
 
     private final Configuration configuration;
     private final Engine engine;
-    private final long startedMillis = System.currentTimeMillis();
+    private final long startedMillis;
     private final String runId = EngineOptions.randomId();
     private final String executable = ProcessHandle.current().info().command().orElse("");
 
     ServerSection(Configuration configuration, Engine engine) {
         this.configuration = configuration;
         this.engine = engine;
+        this.startedMillis = engine.clock().monotonicMillis();
     }
 
     String runId() {
@@ -37,7 +38,8 @@ final class ServerSection {
 
     InfoSection server() {
         return new InfoSection("Server", true, fields -> {
-            long now = System.currentTimeMillis();
+            long now = engine.clock().wallMillis();
+            long uptimeMillis = engine.clock().monotonicMillis() - startedMillis;
             Path file = configuration.file();
             fields.add("redis_version", Compatibility.VERSION)
                     .add("redis_git_sha1", "00000000")
@@ -61,8 +63,8 @@ final class ServerSection {
                 fields.add("listener" + i, listeners.get(i));
             }
             fields.add("server_time_usec", now * 1000)
-                    .add("uptime_in_seconds", (now - startedMillis) / 1000)
-                    .add("uptime_in_days", (now - startedMillis) / 86_400_000)
+                    .add("uptime_in_seconds", uptimeMillis / 1000)
+                    .add("uptime_in_days", uptimeMillis / 86_400_000)
                     .add("hz", configuration.number(Directives.HZ))
                     .add("configured_hz", configuration.number(Directives.HZ))
                     .add("lru_clock", now / 1000 & LRU_CLOCK_MAX)

@@ -40,6 +40,6 @@ public interface Clock {
 
     /** Converts a monotonic time to a timestamp, according to the present setting of the wall clock. */
     default long toWallMillis(long monotonicMillis) {
-        return wallMillis() - (monotonicMillis() - monotonicMillis);
+        return Math.floorDiv(wallMicros() - monotonicNanos() / 1000, 1000) + monotonicMillis;
     }
 }

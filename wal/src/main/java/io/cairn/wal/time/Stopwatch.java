@@ -3,7 +3,7 @@ package io.cairn.wal.time;
 /**
  * Measures how long a thread really works or waits: time slices, lock waits, I/O pacing, latency statistics and the
  * rate of log messages. These must not follow a simulated {@link Clock}, because the thread runs and parks in real
- * time. A timeout or a period that users can configure or observe belongs on the clock.
+ * time. A timeout or a period that also passes while nothing runs belongs on the clock.
  *
  * <p><i>Thread-safe.</i>
  */

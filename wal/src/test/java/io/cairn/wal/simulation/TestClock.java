@@ -4,6 +4,7 @@ import io.cairn.wal.time.Clock;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
 
 /**
  * A clock that a test advances instead of sleeping, and whose wall time it can step.
@@ -11,7 +12,7 @@ import java.util.function.LongSupplier;
  * <p><i>Thread-safe.</i>
  */
 public final class TestClock implements Clock {
-    private static final long START_MILLIS = TimeUnit.DAYS.toMillis(1000);
+    private static final long MAX_STEP_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private final LongSupplier baseWallMicros;
     private final LongSupplier baseMonotonicNanos;
@@ -33,10 +34,10 @@ public final class TestClock implements Clock {
         return following(() -> wallMillis);
     }
 
-    /** A clock whose two times advance with the time of a simulation, which is also the initial wall time. */
+    /** A clock whose two times are the time of a simulation, until the wall time is stepped. */
     public static TestClock following(LongSupplier millis) {
-        long origin = millis.getAsLong() - START_MILLIS;
-        return new TestClock(() -> millis.getAsLong() * 1000, () -> (millis.getAsLong() - origin) * 1_000_000);
+
+        return new TestClock(() -> millis.getAsLong() * 1000, () -> millis.getAsLong() * 1_000_000);
     }
 
     /** Lets time pass: both times move forward. */
@@ -50,6 +51,14 @@ public final class TestClock implements Clock {
     /** Steps only the wall time, as an operator or NTP does. A negative value sets it back. */
     public void stepWall(long millis) {
         steppedMillis.addAndGet(millis);
+    }
+
+    /** With a probability of one in {@code oneIn}, sets the wall time right, or wrong by up to a second or a day. */
+    public void stepWallSometimes(RandomGenerator random, int oneIn) {
+        if (random.nextInt(oneIn) == 0) {
+            long max = new long[] {0, 1000, MAX_STEP_MILLIS}[random.nextInt(3)];
+            steppedMillis.set(random.nextLong(-max, max + 1));
+        }
     }
 
     @Override

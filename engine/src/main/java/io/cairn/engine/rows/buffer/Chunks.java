@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.buffer;
 
+import io.cairn.wal.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.util.Deque;
 import java.util.concurrent.LinkedBlockingDeque;
@@ -25,7 +26,7 @@ final class Chunks {
             Math.max(8, Math.min(168, Runtime.getRuntime().maxMemory() / 6 / BYTES)));
 
     /** Delays retries after a failure, because the JVM runs a GC and waits half a second before an allocation fails. */
-    private static volatile long notBeforeNanos = System.nanoTime();
+    private static volatile long notBeforeNanos = Stopwatch.nanos();
 
     private Chunks() {}
 
@@ -51,9 +52,9 @@ final class Chunks {
 
     private static @Nullable ByteBuffer allocate() {
         try {
-            return System.nanoTime() - notBeforeNanos < 0 ? null : ByteBuffer.allocateDirect(BYTES);
+            return Stopwatch.nanos() - notBeforeNanos < 0 ? null : ByteBuffer.allocateDirect(BYTES);
         } catch (OutOfMemoryError e) {
-            notBeforeNanos = System.nanoTime() + RETRY_NANOS;
+            notBeforeNanos = Stopwatch.nanos() + RETRY_NANOS;
             LOG.warn(
                     "cannot allocate direct memory; using smaller memtables on the heap reason=\"{}\"", e.getMessage());
             return null;

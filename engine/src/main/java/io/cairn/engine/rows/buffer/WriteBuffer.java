@@ -10,6 +10,7 @@ import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -352,7 +353,7 @@ public final class WriteBuffer {
         Records records = memtables.active.records;
         if (records.unsealedBytes() > 0) {
             boolean waits = records.unsealedBytes() >= Math.max(frameBytes, unsealedChanges * LONG_ROW_BYTES);
-            long dueNanos = System.nanoTime() + (waits ? POLL_NANOS : 0);
+            long dueNanos = Stopwatch.nanos() + (waits ? POLL_NANOS : 0);
             Journal.Frame frame = new Journal.Frame(++lastFrame, records, records.seal(), dueNanos);
             frames.add(frame);
             if (frame.bytes() > Journal.FRAME_BYTES_MAX) {
@@ -365,13 +366,13 @@ public final class WriteBuffer {
     }
 
     private void runJournalWriter() {
-        long sealNanos = System.nanoTime() + FRAME_NANOS;
+        long sealNanos = Stopwatch.nanos() + FRAME_NANOS;
         while (!closed) {
             journal.flushed(flushedFrame);
             Journal.Frame frame = frames.peek();
             if (frame != null) {
                 Chunks.prepare((int) (frame.bytes() >= frameBytes ? frameBytes / Chunks.BYTES : 0));
-                long waitNanos = frame.dueNanos() - System.nanoTime();
+                long waitNanos = frame.dueNanos() - Stopwatch.nanos();
                 if (waitNanos > 0 && frame.number() > flushedFrame) {
                     LockSupport.parkNanos(this, waitNanos);
                     continue;
@@ -379,13 +380,13 @@ public final class WriteBuffer {
                 journal.append(frames.remove());
             } else if (!isUnsealed || failure != null) {
                 LockSupport.park(this);
-            } else if (System.nanoTime() - sealNanos < 0) {
-                LockSupport.parkNanos(this, sealNanos - System.nanoTime());
+            } else if (Stopwatch.nanos() - sealNanos < 0) {
+                LockSupport.parkNanos(this, sealNanos - Stopwatch.nanos());
                 continue;
             } else {
                 whileAdding(this::sealUnlessFailed);
             }
-            sealNanos = System.nanoTime() + FRAME_NANOS;
+            sealNanos = Stopwatch.nanos() + FRAME_NANOS;
         }
         frames.forEach(journal::append);
         journal.flushed(flushedFrame);
@@ -546,9 +547,9 @@ public final class WriteBuffer {
     }
 
     private void pauseBeforeRetry() {
-        long until = System.nanoTime() + POLL_NANOS;
-        while (!closed && System.nanoTime() - until < 0) {
-            LockSupport.parkNanos(this, until - System.nanoTime());
+        long until = Stopwatch.nanos() + POLL_NANOS;
+        while (!closed && Stopwatch.nanos() - until < 0) {
+            LockSupport.parkNanos(this, until - Stopwatch.nanos());
         }
     }
 

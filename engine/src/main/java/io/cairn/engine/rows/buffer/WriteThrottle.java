@@ -1,5 +1,7 @@
 package io.cairn.engine.rows.buffer;
 
+import io.cairn.wal.time.Stopwatch;
+
 /**
  * Decides when writers must stall, so that stalls are frequent and short rather than rare and long.
  *
@@ -34,7 +36,7 @@ final class WriteThrottle {
     private long stalledNanos; // read without the lock, for statistics
 
     boolean isBehind() {
-        return isFull || isLimited && System.nanoTime() - notBeforeNanos < 0;
+        return isFull || isLimited && Stopwatch.nanos() - notBeforeNanos < 0;
     }
 
     boolean isNearlyBehind() {
@@ -53,7 +55,7 @@ final class WriteThrottle {
             isNearlyFull = fill > allowed - CLIENT_RESERVE;
         }
         if (isFull != fill > allowed) {
-            long nanos = System.nanoTime();
+            long nanos = Stopwatch.nanos();
             stalledNanos += isFull ? nanos - fullNanos : 0;
             fullNanos = nanos;
             isFull = fill > allowed;
@@ -69,7 +71,7 @@ final class WriteThrottle {
     /** Sets the write rate limit in bytes per second; 0 means unlimited. */
     void limit(long rate) {
         if (!isLimited) {
-            notBeforeNanos = System.nanoTime();
+            notBeforeNanos = Stopwatch.nanos();
         }
         bytesPerSecond = rate;
         isLimited = rate > 0;
@@ -77,7 +79,7 @@ final class WriteThrottle {
 
     void added(long bytes) {
         if (bytesPerSecond > 0) {
-            long now = System.nanoTime();
+            long now = Stopwatch.nanos();
             long before = Math.max(-CREDIT_NANOS, notBeforeNanos - now);
             long after = Math.min(WAIT_NANOS_MAX, before + (long) (1e9 * bytes / bytesPerSecond));
             stalledNanos += Math.max(0, after) - Math.max(0, before);

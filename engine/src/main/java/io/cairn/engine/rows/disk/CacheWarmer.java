@@ -10,6 +10,7 @@ import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.wal.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,7 +59,7 @@ final class CacheWarmer {
     private final WriteBuffer buffer;
     private final Lock writing;
     private final Set<Long> versions = new TreeSet<>();
-    private final long startNanos = System.nanoTime();
+    private final long startNanos = Stopwatch.nanos();
 
     /** @param writing the lock that every commit holds */
     CacheWarmer(Stored store, WriteBuffer buffer, Lock writing) {
@@ -133,7 +134,7 @@ final class CacheWarmer {
                         writing.unlock();
                     }
                     next = stored.valid() ? stored.key() : null;
-                    if (System.nanoTime() - startNanos > FULL_SPEED_NANOS) {
+                    if (Stopwatch.nanos() - startNanos > FULL_SPEED_NANOS) {
                         LockSupport.parkNanos(this, PAUSE_NANOS * rows.size() / BATCH_ROWS);
                     }
                 }

@@ -76,9 +76,9 @@ final class IdleCompactor {
         this.buffer = buffer;
     }
 
-    /** Compacts the column families that are due. */
+    /** Compacts the column families that are due at this monotonic time. */
     void runOnce(long nowMillis, LongSupplier spareBytes) {
-        if (checkedBytes >= 0 && Math.abs(nowMillis - checkedMillis) < CHECK_MILLIS) {
+        if (checkedBytes >= 0 && nowMillis - checkedMillis < CHECK_MILLIS) {
             return;
         }
         long before = checkedBytes;
@@ -105,7 +105,7 @@ final class IdleCompactor {
         double likely = bytes * Math.min(1, (double) deletions / Math.max(1, files.rows()));
         double possible = Math.min((double) bytes, SKEW * likely + (deletions > 0 ? files.blobBytes() : 0));
         long worthwhile = Math.max(GARBAGE_BYTES_MIN, bytes / GARBAGE_PART);
-        long waitedMillis = Math.abs(nowMillis - garbage.unchangedSinceMillis);
+        long waitedMillis = nowMillis - garbage.unchangedSinceMillis;
         return likely >= worthwhile
                 || possible >= worthwhile && waitedMillis > CHECK_MILLIS + files.sstBytes() / DOUBTFUL_BYTES_PER_MILLI;
     }

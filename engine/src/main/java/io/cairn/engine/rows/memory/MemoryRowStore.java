@@ -264,7 +264,7 @@ public final class MemoryRowStore implements RowStore {
 
     /** Provides key usage and memory statistics for eviction. */
     private final class Usage implements KeyUsage {
-        private final UsageClock clock = new UsageClock(System.currentTimeMillis());
+        private final UsageClock clock = new UsageClock();
 
         @Override
         public long bytes() {

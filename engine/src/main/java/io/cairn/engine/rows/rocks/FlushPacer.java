@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
+import io.cairn.wal.time.Stopwatch;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -38,7 +39,7 @@ final class FlushPacer {
 
     /** @param limiter RocksDB's limiter, or null if there is no limit */
     FlushPacer(@Nullable RateLimiter limiter) {
-        this(limiter, System::nanoTime, LockSupport::parkNanos);
+        this(limiter, Stopwatch::nanos, LockSupport::parkNanos);
     }
 
     FlushPacer(@Nullable RateLimiter limiter, LongSupplier nanos, LongConsumer pause) {

@@ -10,6 +10,7 @@ import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.buffer.SortedRun;
 import io.cairn.engine.rows.buffer.Table;
 import io.cairn.engine.rows.buffer.WriteBuffer;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -89,7 +90,7 @@ public final class SstIngester {
     private final RocksWriter writer;
     private final Path directory;
     private final FlushPacer pacer;
-    private long nextValueFileNanos = System.nanoTime(); // used by one flush at a time
+    private long nextValueFileNanos = Stopwatch.nanos(); // used by one flush at a time
     private final AtomicLong numbers = new AtomicLong();
     private final AtomicLong writtenBytes = new AtomicLong();
 
@@ -228,7 +229,7 @@ public final class SstIngester {
      * in the row cache and their files are soon compacted, so only one file is read per interval.
      */
     private boolean isValueFileDue() {
-        long now = System.nanoTime();
+        long now = Stopwatch.nanos();
         if (now - nextValueFileNanos < 0) {
             return false;
         }

@@ -9,11 +9,11 @@ import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ToolException;
 import io.cairn.wal.CorruptLogException;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.ZoneId;
-import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -161,7 +161,7 @@ public final class LogCommand implements Callable<Integer> {
                 return;
             } else {
                 printer.flush();
-                isLastRound = System.currentTimeMillis() > until;
+                isLastRound = Clock.SYSTEM.wallMillis() > until;
                 Thread.sleep(POLL_MILLIS);
             }
         }
@@ -172,7 +172,8 @@ public final class LogCommand implements Callable<Integer> {
         @Override
         public Long convert(String text) {
             try {
-                return Math.max(1, TimeParser.parse(text, ZonedDateTime.now(ZoneId.systemDefault())));
+                return Math.max(
+                        1, TimeParser.parse(text, Clock.SYSTEM.wallInstant().atZone(ZoneId.systemDefault())));
             } catch (IllegalArgumentException e) {
                 throw new TypeConversionException(e.getMessage());
             }

@@ -4,6 +4,7 @@ import io.cairn.engine.offline.DirectoryLoad;
 import io.cairn.server.persistence.Loading;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.ProgressLine;
+import io.cairn.wal.time.Stopwatch;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
@@ -15,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 final class LoadProgress {
     private final DirectoryLoad load;
     private final Loading loading;
-    private final long startedNanos = System.nanoTime();
+    private final long startedNanos = Stopwatch.nanos();
     private final long startedBytes;
     private final long startedKeys;
 
@@ -34,7 +35,7 @@ final class LoadProgress {
         }
         long bytes = loading.loadedBytes();
         long keys = load.keys();
-        double seconds = (System.nanoTime() - startedNanos) / (double) TimeUnit.SECONDS.toNanos(1);
+        double seconds = (Stopwatch.nanos() - startedNanos) / (double) TimeUnit.SECONDS.toNanos(1);
         long read = Math.max(1, bytes - startedBytes);
         String left = bytes >= total ? "compacting" : ProgressLine.duration(seconds * (total - bytes) / read) + " left";
         return String.format(

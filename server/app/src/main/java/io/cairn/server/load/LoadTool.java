@@ -26,6 +26,7 @@ import io.cairn.server.tool.Interruption;
 import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ProgressLine;
 import io.cairn.server.tool.ToolException;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -162,15 +163,15 @@ public final class LoadTool implements Callable<Integer> {
     }
 
     private void load(Configuration configuration) throws IOException {
-        long started = System.nanoTime();
+        long started = Stopwatch.nanos();
         DataFiles data = DataFiles.all(files);
         EngineOptions options = new EngineSettings(configuration).options();
         try (DirectoryLoad into = DirectoryLoad.open(options, data.identity(), replaces, keepMillis)) {
-            Loading loading = new Loading();
+            Loading loading = new Loading(options.clock());
             FileLoad load = new FileLoad(
                     data,
                     FileCommands.executor(into.context()),
-                    new DumpFile(configuration).readOptions(),
+                    new DumpFile(configuration, options.clock()).readOptions(),
                     new FileLoad.Rules(
                             acceptsTruncated,
                             skipsErrors,
@@ -191,7 +192,7 @@ public final class LoadTool implements Callable<Integer> {
             } finally {
                 progress = null;
             }
-            double seconds = (System.nanoTime() - started) / (double) TimeUnit.SECONDS.toNanos(1);
+            double seconds = (Stopwatch.nanos() - started) / (double) TimeUnit.SECONDS.toNanos(1);
             DataFiles.loaded(options.directory(), files);
             if (load.expired() > 0) {
                 say(String.format(Locale.ROOT, "%,d expired keys were skipped", load.expired()));

@@ -10,6 +10,7 @@ import io.cairn.server.tool.Json;
 import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ProgressLine;
 import io.cairn.server.tool.ServerAddress;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -168,7 +169,7 @@ public final class RebalanceTool implements Callable<Integer> {
     }
 
     private void move(Mover mover, List<Move> parts, long[] keys) throws IOException, InterruptedException {
-        long startNanos = System.nanoTime();
+        long startNanos = Stopwatch.nanos();
         // Even an empty slot takes time.
         long[] works = Arrays.stream(keys).map(count -> count + 100).toArray();
         long all = parts.stream()
@@ -199,7 +200,7 @@ public final class RebalanceTool implements Callable<Integer> {
     }
 
     private static double seconds(long startNanos) {
-        return (System.nanoTime() - startNanos) / (double) TimeUnit.SECONDS.toNanos(1);
+        return (Stopwatch.nanos() - startNanos) / (double) TimeUnit.SECONDS.toNanos(1);
     }
 
     private static String text(long done, long all, long startNanos, String now) {

@@ -11,6 +11,7 @@ import io.cairn.server.tool.ProgressLine;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
 import io.cairn.server.tool.ToolException;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -157,7 +158,7 @@ public final class CheckReplicasCommand implements Callable<Integer> {
 
     /** Shards are checked concurrently, because the rate is limited per node. */
     private Report run(List<ShardCheck> shards) {
-        long start = System.nanoTime();
+        long start = Stopwatch.nanos();
         ProgressLine progress = new ProgressLine(console.messages(), () -> progress(shards, start));
         try (progress) {
             List<CompletableFuture<Report.Shard>> running = shards.stream()
@@ -174,7 +175,7 @@ public final class CheckReplicasCommand implements Callable<Integer> {
             return ProgressLine.share(0) + "  waiting for the checkpoints";
         }
         double done = Math.min(1, (double) compared / (double) total);
-        double seconds = (double) (System.nanoTime() - startNanos) / 1e9;
+        double seconds = (double) (Stopwatch.nanos() - startNanos) / 1e9;
         return String.format(Locale.ROOT, "%s  %,d of %,d keys", ProgressLine.share(done), compared, total)
                 + (compared == 0 ? "" : ", " + ProgressLine.duration(seconds * (1 - done) / done) + " left");
     }

@@ -5,6 +5,7 @@ import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.snapshot.digest.Difference;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
@@ -228,7 +229,7 @@ final class ShardCheck {
      * @return false if no replica is left, in which case the primary may still be busy
      */
     private boolean await(Node primary, long maxNanos) throws IOException {
-        long start = System.nanoTime();
+        long start = Stopwatch.nanos();
         long elapsed = 0;
         while (hasActiveReplicas()
                 && (primary.isBusy() || replicas.stream().anyMatch(Replica::isBusy))
@@ -239,7 +240,7 @@ final class ShardCheck {
                 Thread.currentThread().interrupt();
                 throw new InterruptedIOException("interrupted");
             }
-            elapsed = System.nanoTime() - start;
+            elapsed = Stopwatch.nanos() - start;
             primary.poll();
             onReplicas(Node::poll);
         }

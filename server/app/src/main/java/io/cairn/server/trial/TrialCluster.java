@@ -6,6 +6,7 @@ import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Interruption;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ToolException;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -244,7 +245,7 @@ final class TrialCluster {
     }
 
     private void await(Node node, String otherwise, Condition condition) throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        long deadline = Stopwatch.nanos() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (true) {
             for (Map.Entry<Node, Process> each : started.entrySet()) {
                 if (!each.getValue().isAlive()) {
@@ -254,7 +255,7 @@ final class TrialCluster {
             if (condition.holds()) {
                 return;
             }
-            if (System.nanoTime() - deadline > 0) {
+            if (Stopwatch.nanos() - deadline > 0) {
                 throw failure(node, otherwise + " after " + TIMEOUT_SECONDS + " seconds");
             }
             Thread.sleep(POLL_MILLIS);

@@ -12,6 +12,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.server.persistence.DumpFile;
 import io.cairn.server.replay.FileCommands;
+import io.cairn.wal.time.Clock;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -116,7 +117,7 @@ public final class RestoredData implements Closeable {
     /** Writes all keys to a dump file; returns their number. */
     public long dump(Path file) throws IOException {
         try (Checkpoint checkpoint = engine.checkpoint()) {
-            new DumpFile(configuration).write(checkpoint, file);
+            new DumpFile(configuration, Clock.SYSTEM).write(checkpoint, file);
             return checkpoint.keys();
         }
     }

@@ -145,7 +145,7 @@ public interface ClusterControl {
      * Writes to them block until the claim is durable and is being broadcast. With synchronous replication, enough
      * replicas must have stored it too, and must have stored the intent to claim before any node learns of the claim.
      *
-     * @param askedMillis when this node requested the slots, in Unix time; an old request is rejected, because the
+     * @param askedMillis when this node requested the slots, in monotonic time; an old request is rejected, because the
      *     owner may have canceled the handover
      */
     void takeOver(BitSet slots, String fromNodeId, long askedMillis);

@@ -94,7 +94,7 @@ public final class BlockedClientServer {
     public @Nullable BlockingBatch serveInOwnBatch(int db, byte[] key) {
         List<DbKey> keys = new ArrayList<>(List.of(new DbKey(db, key)));
         while (waiters.any(db, key)) {
-            batch.begin(System.currentTimeMillis());
+            batch.begin();
             BlockingBatch blocker = batch.tryLockAll(keys);
             if (blocker != null) {
                 batch.abandon();

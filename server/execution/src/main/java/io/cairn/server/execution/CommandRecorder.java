@@ -10,6 +10,7 @@ import io.cairn.server.stats.CommandCounters;
 import io.cairn.server.stats.CommandLog;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.LatencyEvents;
+import io.cairn.wal.time.Stopwatch;
 
 /**
  * Records executed commands in the command statistics, the slow log, the large request and reply logs, and HOTKEYS.
@@ -44,24 +45,24 @@ final class CommandRecorder {
         if (reply instanceof Reply.Error error && !error.counted()) {
             counters.error(error.text());
         }
-        long nanos = System.nanoTime() - began;
+        long nanos = Stopwatch.nanos() - began;
         session.countCommand();
         commands.called(entry.index(), nanos, reply instanceof Reply.Error);
         if (counters.hotKeys.isOn() && !session.isScript()) { // a script's commands are attributed to the script's keys
-            HotKeysFeed.report(counters.hotKeys, entry, args, reply, nanos);
+            HotKeysFeed.report(counters, entry, args, reply, nanos);
         }
         if (counters.latencyEvents.isOn()) {
             String event = entry.is(Flag.FAST) ? LatencyEvents.FAST_COMMAND : LatencyEvents.COMMAND;
-            counters.latencyEvents.add(event, nanos, System.currentTimeMillis());
+            counters.latencyEvents.add(event, nanos, counters.clock.wallMillis());
         }
         note(counters.slowLog, session, entry, args, nanos / 1000);
         return nanos;
     }
 
-    private static void note(CommandLog log, Session session, CommandTable.Entry entry, byte[][] args, long taken) {
+    private void note(CommandLog log, Session session, CommandTable.Entry entry, byte[][] args, long taken) {
         if (taken >= log.threshold() && !entry.is(Flag.SKIP_SLOWLOG)) {
             byte[][] shown = entry.command().secrets().redact(args);
-            log.add(shown, taken, System.currentTimeMillis(), session.address(), session.name());
+            log.add(shown, taken, counters.clock.wallMillis(), session.address(), session.name());
         }
     }
 

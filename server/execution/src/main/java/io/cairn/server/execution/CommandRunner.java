@@ -10,6 +10,7 @@ import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Tracking;
 import io.cairn.server.stats.Counters;
+import io.cairn.wal.time.Stopwatch;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -71,7 +72,7 @@ public final class CommandRunner {
      * @throws CommandException if the command fails; its changes are rolled back
      */
     Reply runWithin(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
-        long start = System.nanoTime();
+        long start = Stopwatch.nanos();
         CommandBatch.Mark mark = batch.mark();
         boolean isMonitored = counters.isMonitored();
         try {

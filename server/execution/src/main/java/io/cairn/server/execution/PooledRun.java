@@ -194,16 +194,16 @@ final class PooledRun implements Recipient {
         @Nullable Reply[] reply = new Reply[1];
         @Nullable Need[] pause = new Need[1];
         Runnable work = () -> {
-            batch.begin(System.currentTimeMillis()); // it may have waited, and TTLs count from now
+            batch.begin(); // it may have waited, and TTLs count from now
             pause[0] = worker.hold(session, request.entry(), request.args());
             if (pause[0] == null) {
                 reply[0] = worker.runLocked(session, request.entry(), request.args());
             }
         };
         if (worker.requirements().preempts(session, request.entry())) {
-            batch.context().preempt(() -> batch.exclusively(System.currentTimeMillis(), work));
+            batch.context().preempt(() -> batch.exclusively(work));
         } else {
-            BlockingBatch blocker = batch.tryExclusively(System.currentTimeMillis(), work);
+            BlockingBatch blocker = batch.tryExclusively(work);
             if (blocker != null) {
                 return parked(worker, blocker);
             }

@@ -9,6 +9,7 @@ import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import io.cairn.server.session.Session;
 import io.cairn.server.stats.Counters;
+import io.cairn.wal.time.Stopwatch;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Set;
@@ -83,7 +84,7 @@ public final class StreamExecutor implements CommandExecutor {
             throw failed("unknown command or wrong number of arguments");
         }
         AppliedCommands operators = shown;
-        long started = operators == null ? 0 : System.nanoTime();
+        long started = operators == null ? 0 : Stopwatch.nanos();
         try {
             Call call = new Call(batch, db, args, caller(entry, db));
             CommandRunner.call(entry.command(), call);
@@ -95,7 +96,7 @@ public final class StreamExecutor implements CommandExecutor {
             throw new UnexecutableException(e.reply(), true);
         }
         if (operators != null) {
-            operators.ran(batch, db, entry, args, System.nanoTime() - started);
+            operators.ran(batch, db, entry, args, Stopwatch.nanos() - started);
         }
     }
 

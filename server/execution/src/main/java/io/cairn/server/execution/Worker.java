@@ -25,6 +25,7 @@ import io.cairn.server.session.Session;
 import io.cairn.server.session.Tracking;
 import io.cairn.server.stats.CommandCounters;
 import io.cairn.server.stats.Counters;
+import io.cairn.wal.time.Stopwatch;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -137,7 +138,7 @@ public final class Worker implements Committer {
     @Nullable
     Reply runWithAllKeys(Session session, CommandTable.Entry entry, byte[][] args) {
         commit();
-        return runUnless(batch.tryLockAllKeys(System.currentTimeMillis()), session, entry, args);
+        return runUnless(batch.tryLockAllKeys(), session, entry, args);
     }
 
     private @Nullable Reply runUnless(
@@ -157,19 +158,19 @@ public final class Worker implements Committer {
                     && !batch.wants().isFull()
                     && !isApart(session, entry, args)
                     && !requirements.needsCommit(session, entry)
-                    && (!batch.mayWaitForDisk() || System.nanoTime() - begunNanos < YOUNG_NANOS)
+                    && (!batch.mayWaitForDisk() || Stopwatch.nanos() - begunNanos < YOUNG_NANOS)
                     && tryLock(session, entry, args);
             if (joins) {
                 return null;
             }
             commit();
         }
-        batch.begin(System.currentTimeMillis());
+        batch.begin();
         List<DbKey> keys = requirements.keys(batch.databases(), session, entry, args);
         keys.addAll(more);
         BlockingBatch blocker = keys.isEmpty() ? null : batch.tryLockAll(keys);
-        begunNanos = System.nanoTime();
-        batch.begin(System.currentTimeMillis()); // it may have waited, and TTLs count from now
+        begunNanos = Stopwatch.nanos();
+        batch.begin(); // it may have waited, and TTLs count from now
         return blocker;
     }
 
@@ -240,7 +241,7 @@ public final class Worker implements Committer {
     private Reply runHandler(Session session, CommandTable.Entry entry, byte[][] args) {
         Tracking tracking = session.tracking();
         author = tracking != null && isAuthor(tracking, session, entry, args) ? session : null;
-        long start = System.nanoTime();
+        long start = Stopwatch.nanos();
         long cycle = batch.cycle();
         CommandBatch.Mark mark = batch.mark();
         int eventsBefore = batch.events().size();

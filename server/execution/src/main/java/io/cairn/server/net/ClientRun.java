@@ -278,7 +278,7 @@ final class ClientRun {
         loop.markDirty(connection);
         loop.beginBatch();
         session.active(
-                worker.batch().nowMillis(),
+                loop.batchMillis(),
                 entry == null ? Session.NO_COMMAND : entry.command().name());
         Reply answer = loop.services().admission().answer(worker.batch(), session, entry, args);
         if (entry == null && ParsedRequest.isHttp(args)) {

@@ -1,5 +1,6 @@
 package io.cairn.server.net;
 
+import io.cairn.wal.time.Stopwatch;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.concurrent.TimeUnit;
@@ -16,11 +17,11 @@ public final class FailedAccepts extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(FailedAccepts.class);
     private static final long SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private long loggedNanos = System.nanoTime() - SILENCE_NANOS;
+    private long loggedNanos = Stopwatch.nanos() - SILENCE_NANOS;
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        long now = System.nanoTime();
+        long now = Stopwatch.nanos();
         if (now - loggedNanos >= SILENCE_NANOS) {
             loggedNanos = now;
             LOG.warn("cannot accept connections; retrying reason={}", String.valueOf(cause.getMessage()));

@@ -11,6 +11,7 @@ import io.cairn.server.execution.Worker;
 import io.cairn.server.heap.HeapBudget;
 import io.cairn.server.session.Session;
 import io.cairn.server.stats.Counters;
+import io.cairn.wal.time.Clock;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.SingleThreadEventLoop;
@@ -70,6 +71,7 @@ final class Loop {
     private static final long TIGHT_MILLIS = 10;
 
     private final LoopServices services;
+    private final Clock clock;
     private final SingleThreadEventLoop eventLoop;
     private final Worker worker;
     private final Runnable endOfTurn = this::endTurn;
@@ -92,6 +94,7 @@ final class Loop {
     private int closings;
     private long loggedMillis;
     private int uncommittedCommands;
+    private long batchMillis;
     private int turnCommands; // since the last end-of-iteration task began
     private long busyNanos; // the worker's total at that time
     private long readyBytes; // of requests that are ready
@@ -100,6 +103,7 @@ final class Loop {
     /** Creates a loop; {@code fullPushQueues} counts the full queues of all loops. */
     Loop(LoopServices services, EventLoop eventLoop, AtomicInteger fullPushQueues) {
         this.services = services;
+        this.clock = services.context().clock();
         this.eventLoop = (SingleThreadEventLoop) eventLoop;
         this.fullPushQueues = fullPushQueues;
         this.traffic = new Traffic(services.counters());
@@ -142,7 +146,7 @@ final class Loop {
                 connection,
                 SocketNames.of(channel.remoteAddress(), channel.localAddress()),
                 SocketNames.of(channel.localAddress(), channel.remoteAddress()),
-                System.currentTimeMillis(),
+                clock.monotonicMillis(),
                 clients.defaultUser(),
                 services.sessions().cursors());
         services.sessions().add(session);
@@ -268,22 +272,29 @@ final class Loop {
 
     /** Opens the batch for the next command, unless it is open already. */
     void beginBatch() {
-        turnCommands++;
         CommandBatch batch = worker.batch();
+        if (turnCommands++ == 0 || !batch.isOpen()) {
+            batchMillis = clock.monotonicMillis();
+        }
         if (!batch.isOpen()) {
-            batch.begin(System.currentTimeMillis());
+            batch.begin();
             if (services.clients().mustFreeMemory()) {
                 services.clients().freeMemory(batch);
                 commit();
-                batch.begin(System.currentTimeMillis());
+                batch.begin();
             }
         }
+    }
+
+    /** The monotonic time at which the batch began, which saves reading the clock for each command. */
+    long batchMillis() {
+        return batchMillis;
     }
 
     /** Sets the time of the open batch to the current time. */
     void renewTime() {
         if (worker.batch().isOpen()) {
-            worker.batch().begin(System.currentTimeMillis());
+            worker.batch().begin();
         }
     }
 
@@ -295,8 +306,8 @@ final class Loop {
         if (slowingMillis() == 0 || !publishes(entry)) {
             return null;
         }
-        long sinceMillis = System.currentTimeMillis();
-        return () -> System.currentTimeMillis() - sinceMillis >= slowingMillis();
+        long sinceMillis = clock.monotonicMillis();
+        return () -> clock.monotonicMillis() - sinceMillis >= slowingMillis();
     }
 
     private long slowingMillis() {

@@ -5,6 +5,7 @@ import io.cairn.server.session.Session;
 import io.cairn.server.stats.Activity;
 import io.cairn.server.tls.Handshakes;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.time.Stopwatch;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -94,7 +95,7 @@ public final class Network implements AutoCloseable {
             int index = loops.size();
             loops.put(eventLoop, loop);
             handshakes.put(eventLoop, arriving);
-            heardNanos.set(index, System.nanoTime());
+            heardNanos.set(index, Stopwatch.nanos());
             services.counters()
                     .activity
                     .repeat(
@@ -118,21 +119,21 @@ public final class Network implements AutoCloseable {
 
     /** Catches every failure, because a periodic task that throws is never run again. */
     private void tick(Loop loop, Handshakes arriving, int index) {
-        heardNanos.set(index, System.nanoTime());
+        heardNanos.set(index, Stopwatch.nanos());
         try {
             watch(loop);
-            arriving.closeTimedOut(System.currentTimeMillis());
+            arriving.closeTimedOut(services.context().clock().monotonicMillis());
         } catch (RuntimeException | Error e) {
             LOG.error("periodic event loop task failed; continuing", e);
         }
     }
 
     private void watch(Loop loop) {
-        long now = System.currentTimeMillis();
+        long now = services.context().clock().monotonicMillis();
         services.pause().tick(now);
         services.rates().sample(now);
         services.heapBudget().grant();
-        tls.reloadIfChanged();
+        tls.reloadIfChanged(now);
         loop.checkLimits(now);
     }
 
@@ -140,7 +141,7 @@ public final class Network implements AutoCloseable {
     public long silentMillis() {
         long longest = 0;
         for (int i = 0; i < heardNanos.length(); i++) {
-            longest = Math.max(longest, System.nanoTime() - heardNanos.get(i));
+            longest = Math.max(longest, Stopwatch.nanos() - heardNanos.get(i));
         }
         long usual = services.counters().activity.periodMillis() - Activity.TICK_MILLIS;
         return Math.max(0, TimeUnit.NANOSECONDS.toMillis(longest) - usual);

@@ -63,7 +63,7 @@ final class ReplicaWait {
             waiting.add(queue);
             counters.clientsWaitingForReplicas.increment();
         }
-        output.add(ticket, chunks);
+        output.add(ticket, chunks, counters.clock.monotonicNanos());
         queue.owner().held();
         if (!hasWaiting) {
             hasWaiting = true;
@@ -91,7 +91,7 @@ final class ReplicaWait {
 
     /** Sends the committed output, and closes the connections whose output is abandoned or has waited too long. */
     void check(long timeoutMillis) {
-        long nowNanos = System.nanoTime();
+        long nowNanos = counters.clock.monotonicNanos();
         long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         for (int left = waiting.size(); left > 0; left--) {
             ReplyQueue queue = waiting.remove();

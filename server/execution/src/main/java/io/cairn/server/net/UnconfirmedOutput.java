@@ -20,13 +20,14 @@ final class UnconfirmedOutput {
     private static final class Part {
         final long ticket;
         final Queue<ReplyBuffer.Chunk> chunks;
-        final long sinceNanos = System.nanoTime();
+        final long sinceNanos;
 
         @Nullable
         CompletableFuture<Void> passed;
 
-        Part(long ticket, Queue<ReplyBuffer.Chunk> chunks) {
+        Part(long ticket, Queue<ReplyBuffer.Chunk> chunks, long sinceNanos) {
             this.ticket = ticket;
+            this.sinceNanos = sinceNanos;
             this.chunks = chunks;
         }
     }
@@ -42,15 +43,15 @@ final class UnconfirmedOutput {
         return (long) PART_BYTES * parts.size();
     }
 
-    void add(long ticket, Queue<ReplyBuffer.Chunk> chunks) {
-        parts.add(new Part(ticket, chunks));
+    void add(long ticket, Queue<ReplyBuffer.Chunk> chunks, long sinceNanos) {
+        parts.add(new Part(ticket, chunks, sinceNanos));
     }
 
     long firstTicket() {
         return parts.element().ticket;
     }
 
-    /** The value of {@link System#nanoTime} when the first part began to wait. */
+    /** The monotonic time at which the first part began to wait. */
     long firstNanos() {
         return parts.element().sinceNanos;
     }

@@ -12,6 +12,7 @@ import io.cairn.server.lua.MathLibrary;
 import io.cairn.server.lua.Prototype;
 import io.cairn.server.lua.Watch;
 import io.cairn.server.script.CompiledLibraries.Compiled;
+import io.cairn.wal.time.Stopwatch;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -185,7 +186,7 @@ final class Interpreter implements Watch {
     }
 
     private Registration register(Compiled library) {
-        Registration registration = new Registration(library, System.nanoTime() + LOAD_NANOS);
+        Registration registration = new Registration(library, Stopwatch.nanos() + LOAD_NANOS);
         loading = registration;
         try {
             sandbox.load(library.code());

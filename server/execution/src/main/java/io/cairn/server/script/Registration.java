@@ -5,6 +5,7 @@ import io.cairn.server.lua.LuaFunction;
 import io.cairn.server.lua.LuaString;
 import io.cairn.server.lua.LuaTable;
 import io.cairn.server.script.CompiledLibraries.Compiled;
+import io.cairn.wal.time.Stopwatch;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -39,7 +40,7 @@ final class Registration {
 
     /** Checks the load deadline. After it has passed, the library's code must be aborted. */
     boolean isLate() {
-        over |= System.nanoTime() - deadlineNanos > 0;
+        over |= Stopwatch.nanos() - deadlineNanos > 0;
         return over;
     }
 

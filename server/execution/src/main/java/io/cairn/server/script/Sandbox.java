@@ -19,6 +19,7 @@ import io.cairn.server.lua.StandardFunctions;
 import io.cairn.server.lua.StringLibrary;
 import io.cairn.server.lua.StructLibrary;
 import io.cairn.server.lua.TableLibrary;
+import io.cairn.wal.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -41,7 +42,7 @@ final class Sandbox {
     private static final LuaString INDEX = LuaString.of("__index");
     private static final LuaString SOURCE = LuaString.of("source");
     private static final LuaString LINE = LuaString.of("line");
-    private static final long START_NANOS = System.nanoTime();
+    private static final long START_NANOS = Stopwatch.nanos();
 
     private final Lua lua;
     private final LuaTable ofScripts;
@@ -97,7 +98,7 @@ final class Sandbox {
      * other threads.
      */
     private static double clockSeconds() {
-        return TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - START_NANOS) / 1e6;
+        return TimeUnit.NANOSECONDS.toMicros(Stopwatch.nanos() - START_NANOS) / 1e6;
     }
 
     /** Adds a library. The initial capacity of its table determines the iteration order that scripts see. */

@@ -9,6 +9,7 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.functions.FunctionEngine;
 import io.cairn.server.session.Session;
+import io.cairn.wal.time.Stopwatch;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -56,7 +57,7 @@ final class ScriptRun {
     private final ScriptedCommands commands;
     private final LongSupplier busyMillis;
     private final Set<ScriptedCommands.Limit> limits;
-    private final long startNanos = System.nanoTime();
+    private final long startNanos = Stopwatch.nanos();
     private int calls;
     private int protocol = 2;
     private volatile boolean killed;
@@ -96,7 +97,7 @@ final class ScriptRun {
     }
 
     private long nanos() {
-        return System.nanoTime() - startNanos;
+        return Stopwatch.nanos() - startNanos;
     }
 
     /** Whether it has run for longer than the given time; may be called from any thread. */

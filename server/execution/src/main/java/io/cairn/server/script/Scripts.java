@@ -8,6 +8,7 @@ import io.cairn.server.command.MayWrite;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.functions.FunctionEngine;
 import io.cairn.server.session.Session;
+import io.cairn.wal.time.Stopwatch;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
@@ -221,10 +222,10 @@ public final class Scripts {
      *     interrupted
      */
     public void awaitEnd() {
-        long began = System.nanoTime();
+        long began = Stopwatch.nanos();
         Set<ScriptRun> now = running().collect(Collectors.toSet());
         while (running().anyMatch(now::contains)) {
-            if (System.nanoTime() - began > END_NANOS) {
+            if (Stopwatch.nanos() - began > END_NANOS) {
                 throw new IllegalStateException("a script cannot be stopped: it is in a library function");
             }
             LockSupport.parkNanos(this, 1_000_000);

@@ -107,23 +107,24 @@ public final class Session implements Caller {
 
     /** Creates a session without a connection, for replayed commands that need one. */
     public static Session unconnected() {
-        return commandless(0, null, "", "");
+        return commandless(0, null, "", "", 0);
     }
 
     /** Creates the session of this node's primary, which CLIENT LIST shows and CLIENT KILL closes. */
-    public static Session ofPrimary(long id, Channel channel, String address, String localAddress) {
-        Session session = commandless(id, channel, address, localAddress);
+    public static Session ofPrimary(long id, Channel channel, String address, String localAddress, long nowMillis) {
+        Session session = commandless(id, channel, address, localAddress, nowMillis);
         session.kind = Kind.MASTER;
         return session;
     }
 
-    private static Session commandless(long id, @Nullable Channel channel, String address, String localAddress) {
+    private static Session commandless(
+            long id, @Nullable Channel channel, String address, String localAddress, long nowMillis) {
         return new Session(
                 id,
                 new CommandlessConnection(channel),
                 address,
                 localAddress,
-                System.currentTimeMillis(),
+                nowMillis,
                 Account.unlimited("(superuser)"),
                 new Cursors(new SplittableRandom()));
     }
@@ -167,12 +168,12 @@ public final class Session implements Caller {
         return localAddress;
     }
 
-    /** Wall-clock time of the connect. */
+    /** Monotonic time of the connect. */
     public long createdMillis() {
         return createdMillis;
     }
 
-    /** Wall-clock time of the last command. */
+    /** Monotonic time of the last command. */
     public long lastActiveMillis() {
         return lastActiveMillis;
     }

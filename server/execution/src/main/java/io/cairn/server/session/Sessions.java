@@ -52,8 +52,8 @@ public final class Sessions {
     }
 
     /** Closes the oldest unauthenticated client that has had time to authenticate; returns whether there was one. */
-    public boolean closeOldestUnauthenticated() {
-        long before = System.currentTimeMillis() - LOGIN_MILLIS;
+    public boolean closeOldestUnauthenticated(long nowMillis) {
+        long before = nowMillis - LOGIN_MILLIS;
         for (Session session : byId.values()) {
             if (session.createdMillis() > before) {
                 return false;

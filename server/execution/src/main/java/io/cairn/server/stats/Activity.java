@@ -1,5 +1,6 @@
 package io.cairn.server.stats;
 
+import io.cairn.wal.time.Stopwatch;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
@@ -27,7 +28,7 @@ public final class Activity {
     private final List<Runnable> wakeUps = new CopyOnWriteArrayList<>();
     private volatile boolean rests;
     private long seenTurns; // guarded by this, like seenNanos
-    private long seenNanos = System.nanoTime();
+    private long seenNanos = Stopwatch.nanos();
 
     /** Clients count as active while {@code turns} increases. */
     Activity(LongAdder turns) {
@@ -51,8 +52,8 @@ public final class Activity {
         long now = turns.sum();
         if (now != seenTurns) {
             seenTurns = now;
-            seenNanos = System.nanoTime();
-        } else if (!rests && System.nanoTime() - seenNanos > TimeUnit.MILLISECONDS.toNanos(REST_MILLIS)) {
+            seenNanos = Stopwatch.nanos();
+        } else if (!rests && Stopwatch.nanos() - seenNanos > TimeUnit.MILLISECONDS.toNanos(REST_MILLIS)) {
             rests = true;
             if (turns.sum() != now) {
                 noted(); // a request arrived before the idle flag was visible

@@ -1,5 +1,6 @@
 package io.cairn.server.stats;
 
+import io.cairn.wal.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -13,6 +14,9 @@ import java.util.concurrent.atomic.LongAdder;
  * <p><i>Thread-safe.</i>
  */
 public final class Counters {
+    /** The clock of the node, for the ages and timestamps of statistics. */
+    public final Clock clock;
+
     private static final int MAX_ERROR_CODES = 128;
     private static final int MAX_ERROR_CODE_CHARS = 64; // scripts choose their own codes
 
@@ -110,7 +114,9 @@ public final class Counters {
     private final List<IoThread> ioThreads = new CopyOnWriteArrayList<>();
 
     /** Creates counters that are all zero. */
-    public Counters() {}
+    public Counters(Clock clock) {
+        this.clock = clock;
+    }
 
     /** Whether any client is in MONITOR mode. */
     public boolean isMonitored() {

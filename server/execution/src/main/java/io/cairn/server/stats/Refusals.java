@@ -1,6 +1,7 @@
 package io.cairn.server.stats;
 
 import io.cairn.engine.rows.Refusal;
+import io.cairn.wal.time.Stopwatch;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +25,7 @@ public final class Refusals {
 
     Refusals() {
         for (int i = 0; i < ALL.length; i++) {
-            loggedNanos.set(i, System.nanoTime() - REST_NANOS);
+            loggedNanos.set(i, Stopwatch.nanos() - REST_NANOS);
         }
     }
 
@@ -37,7 +38,7 @@ public final class Refusals {
         int index = refusal.ordinal();
         long count = counts.incrementAndGet(index);
         long logged = loggedNanos.get(index);
-        long now = System.nanoTime();
+        long now = Stopwatch.nanos();
         if (now - logged >= REST_NANOS && loggedNanos.compareAndSet(index, logged, now)) {
             LOG.warn("rejecting client requests reason={} count={} answer=\"{}\"", refusal.code(), count, error);
         }

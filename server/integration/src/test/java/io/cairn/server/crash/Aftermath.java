@@ -142,6 +142,6 @@ record Aftermath(Map<String, String> values, LogIdentity identity, long offset) 
     static CommandExecutor executor() {
         List<Command> commands = new ArrayList<>(Families.commands());
         commands.addAll(DatabaseCommands.commands());
-        return new StreamExecutor(new CommandTable(commands), new Counters());
+        return new StreamExecutor(new CommandTable(commands), new Counters(Clock.SYSTEM));
     }
 }

@@ -412,7 +412,7 @@ final class FailedCommitIT {
             throws IOException {
         EngineContext context = new EngineContext(Clock.SYSTEM);
         context.keyspace(new Keyspace(store, log, AppliedState.empty(LogIdentity.of(ID), 16, 0, 0)));
-        Counters counters = new Counters();
+        Counters counters = new Counters(Clock.SYSTEM);
         AtomicReference<CommandTable> made = new AtomicReference<>();
         Open open = new Open();
         Transactions transactions =

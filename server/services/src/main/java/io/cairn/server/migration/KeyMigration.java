@@ -15,6 +15,7 @@ import io.cairn.server.command.Call;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.keys.Payload;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
@@ -201,13 +202,13 @@ final class KeyMigration {
     private void lock(List<Item> which) {
         List<DbKey> keys =
                 which.stream().map(item -> new DbKey(call.db(), item.key)).toList();
-        batch.begin(System.currentTimeMillis());
+        batch.begin();
         for (BlockingBatch blockingBatch = batch.tryLockAll(keys);
                 blockingBatch != null;
                 blockingBatch = batch.tryLockAll(keys)) {
             batch.commit(); // An exclusive batch must not have to wait for this batch as well.
             blockingBatch.awaitEnd();
-            batch.begin(System.currentTimeMillis());
+            batch.begin();
         }
     }
 
@@ -359,9 +360,9 @@ final class KeyMigration {
         } finally {
             batch.dependencies().switchTo(client);
         }
-        long startNanos = System.nanoTime();
+        long startNanos = Stopwatch.nanos();
         while (value.unconfirmed(context.committed()) != 0) {
-            long waitedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+            long waitedMillis = TimeUnit.NANOSECONDS.toMillis(Stopwatch.nanos() - startNanos);
             if (waitedMillis > request.timeoutMillis() || context.isPreempted()) {
                 doing = "waiting for replicas before writing";
                 throw new SocketTimeoutException("replicas have not confirmed the value");
@@ -539,7 +540,7 @@ final class KeyMigration {
 
         private void unlock() {
             batch.commit();
-            batch.begin(System.currentTimeMillis());
+            batch.begin();
         }
 
         private boolean isAtEnd() {

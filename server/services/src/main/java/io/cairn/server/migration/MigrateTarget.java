@@ -1,6 +1,7 @@
 package io.cairn.server.migration;
 
 import io.cairn.server.peers.PeerConnection;
+import io.cairn.wal.time.Stopwatch;
 
 /**
  * A connection to a MIGRATE target, and what is known about that server.
@@ -59,7 +60,7 @@ final class MigrateTarget {
         isValkey = true;
     }
 
-    /** Returns when the connection was last used, as a {@link System#nanoTime} value. */
+    /** Returns when the connection was last used, as a {@link Stopwatch#nanos} value. */
     long idleSinceNanos() {
         return idleSinceNanos;
     }

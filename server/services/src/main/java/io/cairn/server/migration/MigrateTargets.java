@@ -3,6 +3,7 @@ package io.cairn.server.migration;
 import io.cairn.server.peers.PeerConnection;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -88,7 +89,7 @@ final class MigrateTargets implements AutoCloseable {
 
     /** Returns a connection to the cache. */
     void keep(String address, MigrateTarget target) {
-        target.idleSinceNanos(System.nanoTime());
+        target.idleSinceNanos(Stopwatch.nanos());
         synchronized (this) {
             if (!closed && count < MAX) {
                 idle.computeIfAbsent(address, a -> new ArrayDeque<>()).addLast(target);
@@ -102,7 +103,7 @@ final class MigrateTargets implements AutoCloseable {
     /** Closes the connections that have been idle for too long. */
     void expire() {
         List<MigrateTarget> old = new ArrayList<>();
-        long bound = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(KEPT_MILLIS);
+        long bound = Stopwatch.nanos() - TimeUnit.MILLISECONDS.toNanos(KEPT_MILLIS);
         synchronized (this) {
             for (Iterator<Deque<MigrateTarget>> all = idle.values().iterator(); all.hasNext(); ) {
                 Deque<MigrateTarget> known = all.next();

@@ -79,7 +79,7 @@ final class History {
 
     History(Counters counters) {
         this.counters = counters;
-        samples.add(sample(new InfoValues(), System.currentTimeMillis()));
+        samples.add(sample(new InfoValues(), counters.clock.monotonicMillis()));
     }
 
     private Sample sample(InfoValues info, long nowMillis) {
@@ -107,7 +107,6 @@ final class History {
 
     /** Records a sample, unless the previous one is only a few seconds old. */
     synchronized void note(InfoValues info, long nowMillis) {
-        samples.removeIf(sample -> sample.atMillis() > nowMillis); // the clock was set back
         if (samples.isEmpty() || nowMillis - samples.get(samples.size() - 1).atMillis() >= MIN_INTERVAL_MILLIS) {
             samples.add(sample(info, nowMillis));
         }

@@ -8,6 +8,7 @@ import io.cairn.server.stats.CommandLog;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.LatencyEvents;
 import io.cairn.server.stats.LatencyHistogram;
+import io.cairn.wal.time.Stopwatch;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -55,7 +56,7 @@ final class MetricsPage {
         latencyEvents();
         new CairnMetrics(snapshot, page).add(Health.of(snapshot), counters.latencies(), counters.nanos() / 1e9);
         add("redis_exporter_last_scrape_error", 0, "err", "");
-        add("redis_exporter_last_scrape_duration_seconds", (System.nanoTime() - beganNanos) / 1e9);
+        add("redis_exporter_last_scrape_duration_seconds", (Stopwatch.nanos() - beganNanos) / 1e9);
         return page.text();
     }
 
@@ -82,7 +83,7 @@ final class MetricsPage {
             labels[2 * i + 1] = snapshot.text(fields[i]);
         }
         add("redis_instance_info", 1, labels);
-        add("redis_start_time_seconds", System.currentTimeMillis() / 1000 - snapshot.number("uptime_in_seconds"));
+        add("redis_start_time_seconds", counters.clock.wallMillis() / 1000 - snapshot.number("uptime_in_seconds"));
     }
 
     private void command(String name, InfoValues stats) {

@@ -10,6 +10,7 @@ import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.time.Stopwatch;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -120,13 +121,13 @@ public final class Monitoring implements Site, AutoCloseable {
                 .page();
     }
 
-    private static boolean isFresh(CachedPage last) {
-        return !last.page().isDone() || System.nanoTime() - last.atNanos() < FRESH_NANOS;
+    private boolean isFresh(CachedPage last) {
+        return !last.page().isDone() || counters.clock.monotonicNanos() - last.atNanos() < FRESH_NANOS;
     }
 
     private CachedPage render(Supplier<Page> renderer) {
         return new CachedPage(
-                System.nanoTime(),
+                counters.clock.monotonicNanos(),
                 CompletableFuture.supplyAsync(renderer, renderThread).exceptionally(e -> {
                     LOG.error("failed to collect metrics", e);
                     return Page.text(500, "failed to collect metrics: see the server log");
@@ -139,7 +140,8 @@ public final class Monitoring implements Site, AutoCloseable {
             return;
         }
         lastMinute = CompletableFuture.runAsync(
-                        () -> history.note(info.values(History.SECTIONS), System.currentTimeMillis()), renderThread)
+                        () -> history.note(info.values(History.SECTIONS), counters.clock.monotonicMillis()),
+                        renderThread)
                 .exceptionally(e -> {
                     LOG.error("failed to record a sample for the status page history", e);
                     return null;
@@ -151,7 +153,7 @@ public final class Monitoring implements Site, AutoCloseable {
     }
 
     private Page metrics() {
-        long began = System.nanoTime();
+        long began = Stopwatch.nanos();
         return Page.of(Exposition.TYPE, new MetricsPage(snapshot(), counters, table.get(), configuration).text(began));
     }
 
@@ -162,7 +164,7 @@ public final class Monitoring implements Site, AutoCloseable {
 
     private Page status() {
         InfoValues now = snapshot();
-        long nowMillis = System.currentTimeMillis();
+        long nowMillis = counters.clock.monotonicMillis();
         history.note(now, nowMillis);
         return Page.of(Page.HTML, new StatusPage(now, history, counters, table.get(), nowMillis).text());
     }

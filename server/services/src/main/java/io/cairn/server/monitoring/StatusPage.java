@@ -52,11 +52,11 @@ final class StatusPage {
         charts();
         lastHour();
         page.add("<div class=columns>\n");
-        new StatePanels(snapshot, page, nowMillis / 1000).add();
+        new StatePanels(snapshot, page, counters.clock.toWallMillis(nowMillis) / 1000).add();
         page.add("</div>\n");
-        new CommandPanels(counters, table, page).add(nowMillis / 1000);
+        new CommandPanels(counters, table, page).add(counters.clock.toWallMillis(nowMillis) / 1000);
         page.add("<footer><p>")
-                .text("As of " + time(nowMillis / 1000) + " UTC. ")
+                .text("As of " + time(counters.clock.toWallMillis(nowMillis) / 1000) + " UTC. ")
                 .add("<a href=metrics>Prometheus metrics</a>,"
                         + " <a href=ready>ready</a>, <a href=live>live</a></p></footer></main></body></html>\n");
         return page.toString();
@@ -145,7 +145,7 @@ final class StatusPage {
             points.add(String.format(
                             Locale.ROOT,
                             "{\"at\":%d,\"calls\":%.2f,\"p50\":%.5f,\"p99\":%.5f,\"lag\":%.0f,\"row\":%.1f,\"block\":%.1f}",
-                            span.toMillis(),
+                            counters.clock.toWallMillis(span.toMillis()),
                             span.callsPerSecond(),
                             span.millis(50),
                             span.millis(99),

@@ -15,6 +15,7 @@ import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOrigin;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -39,10 +40,12 @@ public final class DumpFile implements SnapshotSource {
     private static final int MAGIC_BYTES = 5;
 
     private final Configuration configuration;
+    private final Clock clock;
     private volatile @Nullable Checkpoint saved;
 
     /** Creates an instance that reads the file name from the configuration at each use. */
-    public DumpFile(Configuration configuration) {
+    public DumpFile(Configuration configuration, Clock clock) {
+        this.clock = clock;
         this.configuration = configuration;
     }
 
@@ -78,7 +81,7 @@ public final class DumpFile implements SnapshotSource {
     public void write(Checkpoint checkpoint, Path file) throws IOException {
         AppliedState state = checkpoint.state();
         RdbHeader header = new RdbHeader(
-                System.currentTimeMillis() / 1000,
+                clock.wallMillis() / 1000,
                 Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory(),
                 new RdbOrigin(state.identity().id(), state.offset(), state.streamDb()));
         RdbWriteOptions options = RdbWriteOptions.FILE

@@ -12,6 +12,7 @@ import io.cairn.engine.resp.ProtocolException;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -88,7 +89,7 @@ public final class FileLoad implements InitialData {
     private long errors;
     private long expired;
     private long steps;
-    private long reportedNanos = System.nanoTime();
+    private long reportedNanos = Stopwatch.nanos();
 
     /**
      * @param course tracks progress and supplies the position at which to resume
@@ -258,7 +259,6 @@ public final class FileLoad implements InitialData {
         }
         try {
             batch.exclusively(
-                    System.currentTimeMillis(),
                     () -> { // No other batch is running, and scripts may require exclusive access.
                         try {
                             runAll(batch, collect);
@@ -311,7 +311,7 @@ public final class FileLoad implements InitialData {
     private void rememberScript(CommandBatch batch, byte[][] args) {
         boolean isCall = args.length > 2 && isWord(args, args.length, "eval");
         if (isCall || isWord(args, 3, "script") && text(args[1]).equalsIgnoreCase("load")) {
-            batch.begin(System.currentTimeMillis());
+            batch.begin();
             executor.execute(batch, 0, new byte[][] {SCRIPT, LOAD, isCall ? args[1] : args[2]});
             batch.commit();
         }
@@ -331,7 +331,10 @@ public final class FileLoad implements InitialData {
                     throw new ProtocolException("MULTI within a transaction");
                 }
                 try {
-                    applier.take(args, bytesBefore + reader.position(), System.currentTimeMillis());
+                    applier.take(
+                            args,
+                            bytesBefore + reader.position(),
+                            batch.context().clock().wallMillis());
                 } catch (UnitFailedException e) {
                     failed(file, reader.place(e.position() - bytesBefore), e);
                     applier = applier(batch, reader, applier.db());
@@ -347,13 +350,13 @@ public final class FileLoad implements InitialData {
             if (applier.isWithinUnit()) {
                 leaveOut(file, whole, bytes, isLast);
             }
-            applier.commit(System.currentTimeMillis());
+            applier.commit(batch.context().clock().wallMillis());
         } catch (StreamCutException e) {
             if (TornEnd.isFollowed(file, begun)) {
                 throw corrupt(file, reader.place(begun), "an incomplete command is followed by other commands", e);
             }
             leaveOut(file, whole, bytes, isLast);
-            applier.commit(System.currentTimeMillis());
+            applier.commit(batch.context().clock().wallMillis());
         } catch (ProtocolException e) {
             throw corrupt(file, reader.place(begun), String.valueOf(e.getMessage()), e);
         } finally {
@@ -406,8 +409,8 @@ public final class FileLoad implements InitialData {
             return;
         }
         loading.reached(bytesBefore + position, totalBytes);
-        if (System.nanoTime() - reportedNanos > PROGRESS_NANOS) {
-            reportedNanos = System.nanoTime();
+        if (Stopwatch.nanos() - reportedNanos > PROGRESS_NANOS) {
+            reportedNanos = Stopwatch.nanos();
             LOG.info("loading file={} position={} of={} percent={}", file, position, bytes, 100 * position / bytes);
         }
     }

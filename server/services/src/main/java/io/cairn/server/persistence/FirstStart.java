@@ -7,6 +7,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.execution.Worker;
 import io.cairn.snapshot.rdb.RdbWriter;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -118,7 +119,7 @@ public final class FirstStart {
 
     /** Loads the files and returns the resulting number of keys. */
     private long load(Engine engine, DataFiles files, String without) throws IOException {
-        long started = System.nanoTime();
+        long started = Stopwatch.nanos();
         FileLoad load = new FileLoad(
                 files,
                 executor,
@@ -130,7 +131,7 @@ public final class FirstStart {
                         "set aof-load-truncated yes to load what precedes",
                         "if that cannot be fixed, let a Redis server load the file and SAVE, and load its dump file"),
                 loading,
-                LoadSteps.NONE);
+                LoadSteps.startingAt(engine.clock().wallMillis()));
         LOG.info("importing data files from={}", files.named());
         loadWithStackForScripts(engine, load);
         long keys = engine.keyspace().state().allKeys();
@@ -139,7 +140,7 @@ public final class FirstStart {
                 files.named(),
                 keys,
                 load.commands(),
-                (System.nanoTime() - started) / 1_000_000);
+                (Stopwatch.nanos() - started) / 1_000_000);
         return keys;
     }
 

@@ -1,6 +1,7 @@
 package io.cairn.server.persistence;
 
 import io.cairn.server.info.InfoSection;
+import io.cairn.wal.time.Clock;
 import java.util.Locale;
 
 /**
@@ -9,14 +10,18 @@ import java.util.Locale;
  * <p><i>Thread-safe.</i>
  */
 public final class Loading {
-    private final long startedMillis = System.currentTimeMillis();
+    private final Clock clock;
+    private final long startedMillis;
     private volatile boolean inProgress = true;
     private volatile long loadedBytes;
     private volatile long totalBytes;
     private volatile long expiredKeys;
 
     /** Creates the state of a load that starts now. */
-    public Loading() {}
+    public Loading(Clock clock) {
+        this.clock = clock;
+        this.startedMillis = clock.monotonicMillis();
+    }
 
     /** Returns whether loading is in progress. */
     public boolean isInProgress() {
@@ -66,8 +71,8 @@ public final class Loading {
         }
         long loaded = loadedBytes;
         long total = Math.max(loaded, totalBytes);
-        long seconds = (System.currentTimeMillis() - startedMillis) / 1000;
-        fields.add("loading_start_time", startedMillis / 1000)
+        long seconds = (clock.monotonicMillis() - startedMillis) / 1000;
+        fields.add("loading_start_time", clock.toWallMillis(startedMillis) / 1000)
                 .add("loading_total_bytes", total)
                 .add("loading_loaded_bytes", loaded)
                 .add("loading_loaded_perc", String.format(Locale.ROOT, "%.2f", total == 0 ? 0 : 100.0 * loaded / total))

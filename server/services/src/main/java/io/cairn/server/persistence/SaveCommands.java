@@ -12,6 +12,7 @@ import io.cairn.server.command.Reply;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.session.Session;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.ref.WeakReference;
@@ -41,7 +42,9 @@ public final class SaveCommands implements AutoCloseable {
     private final DumpFile file;
     private final ThreadFactory threads;
     private final Semaphore idle = new Semaphore(1); // Held for the duration of a save.
-    private volatile long lastSaveSeconds = System.currentTimeMillis() / 1000;
+    private final Clock clock;
+    private volatile long lastSaveSeconds; // the Unix time that LASTSAVE returns
+    private volatile long savedMillis; // monotonic, like startedMillis
     private volatile long startedMillis;
     private volatile long lastDurationSeconds = -1;
     private volatile long offsetAtLastSave;
@@ -71,6 +74,13 @@ public final class SaveCommands implements AutoCloseable {
         this.engine = engine;
         this.file = file;
         this.threads = threads;
+        this.clock = engine.clock();
+        noteSaved();
+    }
+
+    private void noteSaved() {
+        lastSaveSeconds = clock.wallMillis() / 1000;
+        savedMillis = clock.monotonicMillis();
     }
 
     /** Returns the command declarations. */
@@ -173,7 +183,7 @@ public final class SaveCommands implements AutoCloseable {
             }
             return;
         }
-        startedMillis = System.currentTimeMillis();
+        startedMillis = clock.monotonicMillis();
         failed(true);
         lacksSpace = true;
         LOG.warn(NO_SPACE);
@@ -184,14 +194,14 @@ public final class SaveCommands implements AutoCloseable {
         return idle.availablePermits() == 0;
     }
 
-    /** Returns the Unix time of the last successful save, or of startup. */
-    long lastSaveSeconds() {
-        return lastSaveSeconds;
+    /** Returns the seconds since the last successful save, or since startup. */
+    long secondsSinceSave() {
+        return clock.monotonicMillis() / 1000 - savedMillis / 1000;
     }
 
-    /** Returns the Unix time at which the last save started. */
-    long lastTrySeconds() {
-        return startedMillis / 1000;
+    /** Returns the seconds since the last save started. */
+    long secondsSinceAttempt() {
+        return clock.monotonicMillis() / 1000 - startedMillis / 1000;
     }
 
     private void failed(boolean hasFailed) {
@@ -249,7 +259,7 @@ public final class SaveCommands implements AutoCloseable {
                 thread.start();
             } catch (OutOfMemoryError e) { // The OS cannot create a thread, perhaps only temporarily.
                 if (saves) {
-                    startedMillis = System.currentTimeMillis();
+                    startedMillis = clock.monotonicMillis();
                     failed(true);
                     lacksSpace = false;
                 }
@@ -336,7 +346,7 @@ public final class SaveCommands implements AutoCloseable {
     }
 
     private void write() throws IOException {
-        startedMillis = System.currentTimeMillis();
+        startedMillis = clock.monotonicMillis();
         lacksSpace = false;
         Keyspace saving = engine.context().keyspace();
         long offset = engine.applied();
@@ -350,11 +360,11 @@ public final class SaveCommands implements AutoCloseable {
             saves.increment();
             offsetAtLastSave = offset;
             changesAtLastSave = changes;
-            lastSaveSeconds = System.currentTimeMillis() / 1000;
-            LOG.info("dump file written keys={} millis={}", keys, System.currentTimeMillis() - startedMillis);
+            noteSaved();
+            LOG.info("dump file written keys={} millis={}", keys, clock.monotonicMillis() - startedMillis);
         } finally {
             failed(!saved && !cancelled);
-            lastDurationSeconds = (System.currentTimeMillis() - startedMillis) / 1000;
+            lastDurationSeconds = (clock.monotonicMillis() - startedMillis) / 1000;
             inBackground = false;
             idle.release();
         }
@@ -386,6 +396,6 @@ public final class SaveCommands implements AutoCloseable {
         fields.add("rdb_last_bgsave_status", InfoValues.status(!lastFailed()));
         fields.add("rdb_saves_consecutive_failures", consecutiveFailures.get());
         fields.add("rdb_last_bgsave_time_sec", lastDurationSeconds);
-        fields.add("rdb_current_bgsave_time_sec", busy ? (System.currentTimeMillis() - startedMillis) / 1000 : -1);
+        fields.add("rdb_current_bgsave_time_sec", busy ? (clock.monotonicMillis() - startedMillis) / 1000 : -1);
     }
 }

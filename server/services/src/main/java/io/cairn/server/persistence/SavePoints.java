@@ -45,7 +45,7 @@ public final class SavePoints implements AutoCloseable {
 
     private void check() {
         long space = saves.usableBytes() - configuration.number(Directives.MIN_FREE);
-        boolean begins = !saves.isInProgress() && isDue(System.currentTimeMillis() / 1000, space);
+        boolean begins = !saves.isInProgress() && isDue(space);
         if (begins) {
             spaceBefore = space;
         }
@@ -56,12 +56,12 @@ public final class SavePoints implements AutoCloseable {
         }
     }
 
-    private boolean isDue(long now, long space) {
-        long rested = now - saves.lastTrySeconds();
+    private boolean isDue(long space) {
+        long rested = saves.secondsSinceAttempt();
         boolean mayTry = saves.lacksSpace()
                 ? space > spaceBefore || rested > SPACE_RETRY_SECONDS
                 : !saves.lastFailed() || rested > RETRY_SECONDS;
-        long seconds = now - saves.lastSaveSeconds();
+        long seconds = saves.secondsSinceSave();
         long changes = saves.isReplaced() ? Long.MAX_VALUE : saves.changes();
         List<Configuration.SavePoint> points = configuration.savePoints();
         return mayTry && points.stream().anyMatch(point -> changes >= point.changes() && seconds > point.seconds());

@@ -19,6 +19,7 @@ import io.cairn.server.script.ScriptCommands;
 import io.cairn.server.script.Scripts;
 import io.cairn.server.session.Session;
 import io.cairn.server.stats.Counters;
+import io.cairn.wal.time.Clock;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +65,7 @@ public final class FileCommands {
     public static CommandExecutor ofLog() {
         StreamExecutor executor = new StreamExecutor(
                 new CommandTable(ReplicatedCommands.replayed(new Broker(), FunctionEngine.TRUSTING, new Succession())),
-                new Counters());
+                new Counters(Clock.SYSTEM));
         executor.skipErrors(true);
         return executor;
     }
@@ -100,7 +101,7 @@ public final class FileCommands {
     public static CommandExecutor executor(
             EngineContext context, Function<FunctionEngine, List<Command>> streamCommands) {
         AtomicReference<CommandTable> tableRef = new AtomicReference<>();
-        Counters counters = new Counters();
+        Counters counters = new Counters(context.clock());
         CommandRunner calls = new CommandRunner(counters, () -> Objects.requireNonNull(tableRef.get()));
         Scripts scripts = new Scripts(
                 new ScriptCalls(context, new Unrestricted(), calls, () -> Objects.requireNonNull(tableRef.get())),

@@ -5,6 +5,7 @@ import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.replication.primary.FeedQuorum;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.server.command.Numbers;
+import io.cairn.wal.time.Clock;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -21,10 +22,12 @@ import java.util.Locale;
  */
 final class FeedInput extends ChannelInboundHandlerAdapter {
     private final ReplicaFeed feed;
+    private final Clock clock;
     private final RequestDecoder decoder = RequestDecoder.ofClient();
     private ByteBuffer pending = ByteBuffer.allocate(0);
 
-    FeedInput(ReplicaFeed feed) {
+    FeedInput(ReplicaFeed feed, Clock clock) {
+        this.clock = clock;
         this.feed = feed;
     }
 
@@ -33,7 +36,7 @@ final class FeedInput extends ChannelInboundHandlerAdapter {
         ByteBuf in = (ByteBuf) message;
         try {
             append(in);
-            feed.onKeepalive(System.currentTimeMillis());
+            feed.onKeepalive(clock.monotonicMillis());
             for (byte[][] args = decoder.next(pending); args != null; args = decoder.next(pending)) {
                 heard(args);
             }
@@ -70,7 +73,7 @@ final class FeedInput extends ChannelInboundHandlerAdapter {
             feed.onAck(
                     Numbers.parseLongOr(args[2], -1),
                     reportsSynced ? Numbers.parseLongOr(args[4], -1) : -1,
-                    System.currentTimeMillis());
+                    clock.monotonicMillis());
         }
     }
 

@@ -108,7 +108,8 @@ final class LinkNetwork implements Connector, AutoCloseable {
                     sessions.newId(),
                     ctx.channel(),
                     text(ctx.channel().remoteAddress()),
-                    text(ctx.channel().localAddress()));
+                    text(ctx.channel().localAddress()),
+                    counters.clock.monotonicMillis());
             session = primary;
             sessions.add(primary);
             events.connected(new SocketPeer(ctx.channel(), bytes -> {
@@ -123,7 +124,7 @@ final class LinkNetwork implements Connector, AutoCloseable {
             try {
                 counters.replicationInputBytes.add(in.readableBytes());
                 if (session != null) {
-                    session.active(System.currentTimeMillis(), session.lastCommand());
+                    session.active(counters.clock.monotonicMillis(), session.lastCommand());
                     session.received(in.readableBytes());
                 }
                 events.received(in.nioBuffer());

@@ -221,7 +221,7 @@ final class PrimaryCommands {
             return;
         }
         peer.onWritable(feed::onWritable);
-        Tls.addFirst(channel, new FeedInput(feed));
+        Tls.addFirst(channel, new FeedInput(feed, engine.clock()));
         channel.config()
                 .setOption(ChannelOption.ALLOW_HALF_CLOSURE, false); // A replica that shuts down its output is gone.
         if (!channel.isActive()) {

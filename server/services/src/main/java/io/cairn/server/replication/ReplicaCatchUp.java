@@ -70,7 +70,7 @@ public final class ReplicaCatchUp implements ServerCommands.Replicas {
         feeds.waiters()
                 .waiter(
                         new AckWaiters.Wanted(engine.offset(), false, false, 1),
-                        System.currentTimeMillis() + AWAIT_ONE_MILLIS,
+                        engine.clock().monotonicMillis() + AWAIT_ONE_MILLIS,
                         caughtUp::complete)
                 .begin();
         caughtUp.join();
@@ -89,7 +89,7 @@ public final class ReplicaCatchUp implements ServerCommands.Replicas {
         AckWaiters.Waiter waiter = feeds.waiters()
                 .waiter(
                         new AckWaiters.Wanted(offset, false, false, replicas),
-                        System.currentTimeMillis() + millis,
+                        engine.clock().monotonicMillis() + millis,
                         reached -> {
                             logOutcome(reached, replicas, offset);
                             ended.complete(true);

@@ -112,7 +112,7 @@ final class ReplicationInfo {
     }
 
     private void link(InfoSection.Fields fields, ReplicaLink link) {
-        long now = System.currentTimeMillis();
+        long now = engine.clock().monotonicMillis();
         boolean up = link.state() == LinkState.CONNECTED;
         boolean syncing = link.state() == LinkState.TRANSFER || link.state() == LinkState.INSTALL;
         fields.add("master_host", link.host());
@@ -180,7 +180,7 @@ final class ReplicationInfo {
     }
 
     private void replicas(InfoSection.Fields fields) {
-        long now = System.currentTimeMillis();
+        long now = engine.clock().monotonicMillis();
         List<ReplicaFeed> feeds = replication.feeds().all().stream()
                 .filter(feed -> !feed.hello().rdbOnly())
                 .toList();
@@ -224,7 +224,7 @@ final class ReplicationInfo {
             return 0;
         }
         try {
-            return Math.max(0, System.currentTimeMillis() - wal.millisAt(position + 1));
+            return Math.max(0, engine.clock().wallMillis() - wal.millisAt(position + 1));
         } catch (IOException e) {
             return -1; // Retention has just removed the record.
         }

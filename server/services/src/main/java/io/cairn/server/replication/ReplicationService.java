@@ -90,7 +90,7 @@ public final class ReplicationService implements AutoCloseable {
         this.configuration = configuration;
         this.port = port;
         Executor snapshots = threadPerTask();
-        ReplicaFeeds feeds = new ReplicaFeeds(engine, this::settings, snapshots, System::currentTimeMillis);
+        ReplicaFeeds feeds = new ReplicaFeeds(engine, this::settings, snapshots);
         replication = new Replication(
                 engine,
                 feeds,
@@ -101,14 +101,13 @@ public final class ReplicationService implements AutoCloseable {
                         network,
                         snapshots,
                         this::settings,
-                        System::currentTimeMillis,
                         () -> ThreadLocalRandom.current().nextLong()),
                 this::quorumSettings,
                 this::primaryChanged);
         configuration.follow(
                 Directives.MIN_REPLICAS_TO_ACK, value -> replication.leader().require(Integer.parseInt(value)));
         threads = snapshots;
-        failover = new Failover(engine, replication, on -> hold(pause, on), snapshots, System::currentTimeMillis);
+        failover = new Failover(engine, replication, on -> hold(pause, on), snapshots);
         rules = new RoleRules(engine, replication, configuration);
         lastWrites = new ReplicaCatchUp(
                 engine, feeds, pause, () -> 1000 * configuration.number(Directives.SHUTDOWN_TIMEOUT));

@@ -95,7 +95,7 @@ final class WaitCommands {
         if (waiters.suffices(reached, wanted) || !session.mayWait()) {
             return answer.apply(reached);
         }
-        long deadline = timeoutMillis == 0 ? Long.MAX_VALUE : call.batch().nowMillis() + timeoutMillis;
+        long deadline = timeoutMillis == 0 ? Long.MAX_VALUE : engine.clock().monotonicMillis() + timeoutMillis;
         BlockRequest waiting = new BlockRequest(session, wanted, deadline, answer);
         session.defer(waiting.deferral);
         session.wire().channel().eventLoop().execute(() -> {

@@ -9,6 +9,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.CommandCounters;
 import io.cairn.server.stats.Counters;
+import io.cairn.wal.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -57,7 +58,7 @@ class FiguresTest {
                         "latency_percentiles_usec_get",
                         new InfoValues().add("p50", 1).add("p50.0", 1).add("p99.9", 2));
         List<String> samples = new MetricsPage(
-                        snapshot, new Counters(), new CommandTable(List.of()), new Configuration())
+                        snapshot, new Counters(Clock.SYSTEM), new CommandTable(List.of()), new Configuration())
                 .text(0)
                 .lines()
                 .filter(line -> !line.startsWith("#"))
@@ -105,7 +106,7 @@ class FiguresTest {
 
     @Test
     void whatLiesBetweenTwoMinutesIsHowTheServerDidMeanwhile() {
-        Counters counters = new Counters();
+        Counters counters = new Counters(Clock.SYSTEM);
         CommandCounters thread = counters.newThread(1);
         History history = new History(counters);
         long start = System.currentTimeMillis();
@@ -129,7 +130,7 @@ class FiguresTest {
 
     @Test
     void historyHasTheLagAndTheHitRateOfEachInterval() {
-        History history = new History(new Counters());
+        History history = new History(new Counters(Clock.SYSTEM));
         long start = System.currentTimeMillis();
         history.note(lookups(90, 10), start + MINUTE);
         history.note(lookups(91, 11), start + MINUTE + 1000); // too early for another sample
@@ -194,7 +195,7 @@ class FiguresTest {
                         laggingReplica(1)
                                 .add("sync_perc", InfoValues.decimal(5, 2))
                                 .add("sync_seconds_left", -1));
-        Counters counters = new Counters();
+        Counters counters = new Counters(Clock.SYSTEM);
         String page = new StatusPage(info, new History(counters), counters, new CommandTable(List.of()), 0).text();
         assertTrue(page.contains(">full resync, 41.70 % done, " + Units.span(600) + " left<"), page);
         assertTrue(page.contains(">full resync, 5.00 % done<"), page);
@@ -213,7 +214,7 @@ class FiguresTest {
                 .add("slave0", laggingReplica(1).add("ip", markup))
                 .add("errorstat_" + markup, new InfoValues().add("count", 1))
                 .add("tls_cert_server", new InfoValues().add("expires_in", -1).add("subject", markup));
-        Counters counters = new Counters();
+        Counters counters = new Counters(Clock.SYSTEM);
         String page = new StatusPage(
                         info, new History(counters), counters, new CommandTable(List.of()), System.currentTimeMillis())
                 .text();

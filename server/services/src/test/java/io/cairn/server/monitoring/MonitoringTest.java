@@ -9,6 +9,7 @@ import io.cairn.server.info.Info;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.time.Clock;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +25,7 @@ class MonitoringTest {
                 configuration,
                 new Info(List.of()),
                 clusterInfo,
-                new Counters(),
+                new Counters(Clock.SYSTEM),
                 table,
                 new Users(configuration, table),
                 Tls.follow(configuration));

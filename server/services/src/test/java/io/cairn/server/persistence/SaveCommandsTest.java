@@ -9,6 +9,7 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +24,7 @@ class SaveCommandsTest {
         configuration.note(Directives.DIR, directory.toString());
         EngineOptions options = EngineOptions.defaults(directory.resolve("data"));
         try (Engine engine = Engine.open(options, new SimpleCommands(), SnapshotSource.NONE)) {
-            SaveCommands saves = new SaveCommands(engine, new DumpFile(configuration), work -> {
+            SaveCommands saves = new SaveCommands(engine, new DumpFile(configuration, Clock.SYSTEM), work -> {
                 throw new OutOfMemoryError("unable to create native thread");
             });
             saves.saveAsDue();

@@ -1,5 +1,6 @@
 package io.cairn.server.tls;
 
+import io.cairn.wal.time.Clock;
 import java.io.ByteArrayInputStream;
 import java.security.GeneralSecurityException;
 import java.security.Provider;
@@ -135,8 +136,13 @@ final class Certificates {
         return certificate.getIssuerX500Principal().equals(certificate.getSubjectX500Principal());
     }
 
+    /** The time for validity periods. It cannot be injected, because the TLS providers read the system clock too. */
+    static Instant now() {
+        return Clock.SYSTEM.wallInstant();
+    }
+
     static boolean isValidNow(X509Certificate certificate) {
-        Instant now = Instant.now();
+        Instant now = now();
         return !now.isBefore(certificate.getNotBefore().toInstant())
                 && !now.isAfter(certificate.getNotAfter().toInstant());
     }

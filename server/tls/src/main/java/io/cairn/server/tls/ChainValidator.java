@@ -89,7 +89,7 @@ record ChainValidator(TrustStore trust, SecurityLevel securityLevel) {
             Instant notAfter = certificate.getNotAfter().toInstant();
             throw new RejectedCertificateException(
                     certificate,
-                    notAfter.isBefore(Instant.now())
+                    notAfter.isBefore(Certificates.now())
                             ? "it expired at " + notAfter
                             : "it is not valid before "
                                     + certificate.getNotBefore().toInstant());

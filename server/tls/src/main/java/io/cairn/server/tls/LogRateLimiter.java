@@ -1,5 +1,6 @@
 package io.cairn.server.tls;
 
+import io.cairn.wal.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -11,13 +12,13 @@ import java.util.concurrent.atomic.AtomicLong;
 final class LogRateLimiter {
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final AtomicLong loggedNanos = new AtomicLong(System.nanoTime() - INTERVAL_NANOS);
+    private final AtomicLong loggedNanos = new AtomicLong(Stopwatch.nanos() - INTERVAL_NANOS);
     private final AtomicLong unlogged = new AtomicLong();
 
     /** Records an occurrence. Returns the number of occurrences to log now, or 0 if the line is suppressed. */
     long record() {
         long count = unlogged.incrementAndGet();
-        long now = System.nanoTime();
+        long now = Stopwatch.nanos();
         long last = loggedNanos.get();
         if (now - last < INTERVAL_NANOS || !loggedNanos.compareAndSet(last, now)) {
             return 0;

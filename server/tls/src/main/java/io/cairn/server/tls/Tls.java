@@ -32,7 +32,7 @@ public final class Tls {
     private final LogRateLimiter plainText = new LogRateLimiter();
     private final LogRateLimiter encrypted = new LogRateLimiter();
     private final LogRateLimiter failures = new LogRateLimiter();
-    private final AtomicLong checkedNanos = new AtomicLong(System.nanoTime());
+    private final AtomicLong checkedMillis = new AtomicLong();
     private volatile @Nullable Contexts contexts;
     private boolean isFollowing;
     private @Nullable TlsFingerprint loaded; // of contexts; null if a file changed while it was read
@@ -68,14 +68,14 @@ public final class Tls {
     }
 
     /** Reloads changed files if {@code tls-auto-reload-interval} has elapsed. Call it periodically. */
-    public void reloadIfChanged() {
+    public void reloadIfChanged(long now) {
         long seconds = configuration.number(TlsDirectives.RELOAD_SECONDS);
-        long last = checkedNanos.get();
-        long now = System.nanoTime();
+        long last = checkedMillis.get();
+
         if (contexts != null
                 && seconds > 0
-                && now - last >= TimeUnit.SECONDS.toNanos(seconds)
-                && checkedNanos.compareAndSet(last, now)) {
+                && now - last >= TimeUnit.SECONDS.toMillis(seconds)
+                && checkedMillis.compareAndSet(last, now)) {
             new Thread(this::loadIfChanged, "tls-files")
                     .start(); // the caller, an event loop, must not wait for the disk
         }

@@ -13,7 +13,6 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -113,7 +112,7 @@ record TrustStore(Set<X509Certificate> certificates, Set<Distrust> distrusted, L
             } catch (CRLException | CertificateException e) {
                 throw file.error("CRL " + (crls.size() + 1) + " is corrupt: " + e.getMessage());
             }
-            if (crl.getNextUpdate() != null && crl.getNextUpdate().toInstant().isBefore(Instant.now())) {
+            if (crl.getNextUpdate() != null && crl.getNextUpdate().toInstant().isBefore(Certificates.now())) {
                 LOG.warn(
                         "CRL has expired; all certificates of its issuer will be rejected file={} issuer={} nextUpdate={}",
                         file.path(),

@@ -237,7 +237,7 @@ final class Heartbeats {
         if (sender.isPrimary()) {
             detector.reported(about, sender, hasFailed);
         }
-        long ponged = gossip.pongReceivedSeconds() * 1000;
+        long ponged = ports.nowMillis() - (ports.clock().wallMillis() - gossip.pongReceivedSeconds() * 1000);
         if (!hasFailed
                 && about.pingSentMillis == 0
                 && about.reports.isEmpty()

@@ -4,6 +4,7 @@ import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage.ShardState;
+import io.cairn.wal.time.Clock;
 import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -76,6 +77,16 @@ final class Member {
 
     /** Whether it has advertised support for extensions. */
     boolean knowsExtensions;
+
+    /** When the pending ping was sent, as a Unix timestamp; 0 if none is pending. */
+    long pingSentTimestamp(Clock clock) {
+        return pingSentMillis == 0 ? 0 : clock.toWallMillis(pingSentMillis);
+    }
+
+    /** When the last pong was received, as a Unix timestamp; 0 if never. */
+    long pongReceivedTimestamp(Clock clock) {
+        return pongReceivedMillis == 0 ? 0 : clock.toWallMillis(pongReceivedMillis);
+    }
 
     Member(String id, long nowMillis, Runnable changed) {
         this.id = id;

@@ -104,7 +104,7 @@ final class Messenger {
         isUnsaved = false;
         isHidden = !shows;
         long number = ++savesBegun;
-        ports.save(NodesText.write(members, ports.settings().isSecure()), shows, () -> {
+        ports.save(NodesText.write(members, ports.settings().isSecure(), ports.clock()), shows, () -> {
             savesDone = Math.max(savesDone, number);
             while (!waiting.isEmpty() && waiting.element().save <= savesDone) {
                 waiting.remove().callback.run();
@@ -132,7 +132,7 @@ final class Messenger {
     /** Runs the callback once all binding changes so far are durable and all others would survive a process crash. */
     void whenNoted(Runnable callback) {
         if (savesDone >= saveNeeded && isUnsaved) {
-            ports.note(NodesText.write(members, ports.settings().isSecure()), callback);
+            ports.note(NodesText.write(members, ports.settings().isSecure(), ports.clock()), callback);
         } else {
             whenBound(callback);
         }
@@ -260,14 +260,14 @@ final class Messenger {
         for (int i = 0; i < wanted; i++) {
             chosen.add(known.remove(ports.random().nextInt(known.size())));
         }
-        return chosen.stream().map(Messenger::entry).toList();
+        return chosen.stream().map(this::entry).toList();
     }
 
-    private static Gossip entry(Member about) {
+    private Gossip entry(Member about) {
         return new Gossip(
                 about.id(),
-                about.pingSentMillis / 1000,
-                about.pongReceivedMillis / 1000,
+                about.pingSentTimestamp(ports.clock()) / 1000,
+                about.pongReceivedTimestamp(ports.clock()) / 1000,
                 about.ip(),
                 about.port(),
                 about.secondPort(),

@@ -6,6 +6,7 @@ import io.cairn.server.cluster.Liveness;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
 import io.cairn.server.command.CommandException;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -34,6 +35,7 @@ public final class NodeControl implements ClusterControl {
     private static final Logger LOG = LoggerFactory.getLogger(NodeControl.class);
     private static final long SAVED_WITHIN_SECONDS = 30;
 
+    private final Clock clock;
     private final ClusterMachine machine;
     private final Executor bus;
     private final LongSupplier overLimit;
@@ -62,6 +64,7 @@ public final class NodeControl implements ClusterControl {
         } catch (NodesText.CorruptException e) {
             throw new IOException(e.getMessage(), e);
         }
+        clock = ports.clock();
         machine = new ClusterMachine(members, ports, this::publish);
         topology = members.topology();
     }
@@ -92,7 +95,11 @@ public final class NodeControl implements ClusterControl {
             boolean isConnected = member == machine.members().myself() || link != null && link.wire() != null;
             nextLiveness.put(
                     member.id(),
-                    new Liveness(member.pingSentMillis, member.pongReceivedMillis, isConnected, member.offset));
+                    new Liveness(
+                            member.pingSentTimestamp(clock),
+                            member.pongReceivedTimestamp(clock),
+                            isConnected,
+                            member.offset));
             add(nextLinks, member, link);
             add(nextLinks, member, member.inbound);
         }
@@ -100,12 +107,17 @@ public final class NodeControl implements ClusterControl {
         links = List.copyOf(nextLinks);
     }
 
-    private static void add(List<BusLink> all, Member member, @Nullable Link link) {
+    private void add(List<BusLink> all, Member member, @Nullable Link link) {
         Wire wire = link == null ? null : link.wire();
         if (link != null && wire != null) {
             long waiting = wire.waitingBytes();
             all.add(new BusLink(
-                    link.isOutgoing, member.id(), link.createdMillis, waiting > 0 ? "rw" : "r", waiting, waiting));
+                    link.isOutgoing,
+                    member.id(),
+                    clock.toWallMillis(link.createdMillis),
+                    waiting > 0 ? "rw" : "r",
+                    waiting,
+                    waiting));
         }
     }
 

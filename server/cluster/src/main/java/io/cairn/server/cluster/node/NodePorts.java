@@ -3,6 +3,7 @@ package io.cairn.server.cluster.node;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.SlotData;
+import io.cairn.wal.time.Clock;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.random.RandomGenerator;
@@ -14,8 +15,13 @@ import java.util.random.RandomGenerator;
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
 public interface NodePorts {
-    /** Returns the current Unix time. */
-    long nowMillis();
+    /** Returns the clock of the node. */
+    Clock clock();
+
+    /** Returns the monotonic time, in which the state machine keeps all its times. */
+    default long nowMillis() {
+        return clock().monotonicMillis();
+    }
 
     /** Returns the source of randomness. */
     RandomGenerator random();

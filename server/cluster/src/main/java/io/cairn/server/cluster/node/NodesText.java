@@ -4,6 +4,7 @@ import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.OpenSlots;
+import io.cairn.wal.time.Clock;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -55,11 +56,11 @@ final class NodesText {
         }
     }
 
-    static String write(Members members, boolean isSecure) {
+    static String write(Members members, boolean isSecure, Clock clock) {
         StringBuilder out = new StringBuilder();
         for (Member member : members.all()) {
             if (!member.is(NodeFlag.HANDSHAKE)) {
-                line(out, members, member, isSecure);
+                line(out, members, member, isSecure, clock);
             }
         }
         out.append("vars currentEpoch ").append(members.currentEpoch());
@@ -85,7 +86,7 @@ final class NodesText {
         return SlotRanges.text(slots).replace(' ', ',');
     }
 
-    private static void line(StringBuilder out, Members members, Member member, boolean isSecure) {
+    private static void line(StringBuilder out, Members members, Member member, boolean isSecure, Clock clock) {
         out.append(member.id()).append(' ').append(member.ip()).append(':').append(member.port());
         out.append('@').append(member.busPort()).append(',').append(member.hostname());
         out.append(",shard-id=").append(member.shard());
@@ -97,7 +98,7 @@ final class NodesText {
         out.append(' ').append(flags.isEmpty() ? "noflags" : String.join(",", flags));
         Member primary = member.primary();
         out.append(' ').append(primary == null ? "-" : primary.id());
-        out.append(' ').append(member.pingSentMillis).append(' ').append(member.pongReceivedMillis);
+        out.append(' ').append(member.pingSentTimestamp(clock)).append(' ').append(member.pongReceivedTimestamp(clock));
         out.append(' ').append(member.configEpoch());
         boolean isConnected = member == members.myself() || member.link != null && member.link.wire() != null;
         out.append(isConnected ? " connected" : " disconnected");

@@ -482,7 +482,7 @@ class ClusterSimulationTest {
                 assertTrue(
                         node.topology().state() != Topology.State.OK,
                         () -> "node " + node.number + " is apart from the majority and should refuse writes at " + now
-                                + "\n" + NodesText.write(node.machine().members(), false));
+                                + "\n" + NodesText.write(node.machine().members(), false, node.clock));
             }
         }
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.cluster.NodeFlag;
+import io.cairn.wal.simulation.TestClock;
 import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -53,9 +54,9 @@ class NodesTextTest {
         members.given.put(13, new Members.Given(second, 3));
         members.given.put(14, new Members.Given(second, 3));
         members.given.put(7000, new Members.Given(second, 3));
-        String text = NodesText.write(members, false);
+        String text = NodesText.write(members, false, TestClock.stopped(1));
         Members again = read(text);
-        assertEquals(text, NodesText.write(again, false));
+        assertEquals(text, NodesText.write(again, false, TestClock.stopped(1)));
         assertEquals(members.lost, again.lost);
         assertEquals(Set.of(12, 13, 14, 7000), again.given.keySet());
         assertEquals(2, Objects.requireNonNull(again.given.get(12)).epoch());

@@ -9,11 +9,14 @@ import io.cairn.replication.quorum.VoterState;
 import io.cairn.server.cluster.SlotData;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
+import io.cairn.wal.simulation.TestClock;
+import io.cairn.wal.time.Clock;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Random;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +33,10 @@ final class SimulatedNode implements NodePorts {
     record Write(int slot, long number) {}
 
     final int number;
+    final TestClock clock;
     final SimulatedReplication replication;
     private final SimulatedWorld world;
+    private final Random clockSteps; // separate, so that a seed causes the same other events with and without steps
     private @Nullable ClusterMachine machine;
     private Topology topology;
     private String saved = "";
@@ -79,6 +84,8 @@ final class SimulatedNode implements NodePorts {
 
     SimulatedNode(SimulatedWorld world, int number) {
         this.world = world;
+        this.clock = TestClock.following(world::nowMillis);
+        this.clockSteps = new Random(number);
         this.number = number;
         replication = new SimulatedReplication(world, this);
         start();
@@ -123,6 +130,7 @@ final class SimulatedNode implements NodePorts {
     }
 
     private void tick(long mine) {
+        clock.stepWallSometimes(clockSteps, 20);
         if (machine != null && life == mine) {
             if (!isStopped()) {
                 copy();
@@ -302,8 +310,8 @@ final class SimulatedNode implements NodePorts {
     }
 
     @Override
-    public long nowMillis() {
-        return world.nowMillis();
+    public Clock clock() {
+        return clock;
     }
 
     @Override

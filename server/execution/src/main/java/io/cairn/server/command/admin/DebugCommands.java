@@ -145,7 +145,7 @@ public final class DebugCommands {
 
     private static Reply object(Call call) {
         CommandBatch batch = call.batch();
-        batch.begin(System.currentTimeMillis());
+        batch.begin();
         byte[] row = batch.read(call.db(), call.arg(2));
         if (row == null) {
             throw new CommandException("ERR no such key");
@@ -174,7 +174,7 @@ public final class DebugCommands {
 
     private static void populate(Call call, String prefix, long from, long to, int size) {
         CommandBatch batch = call.batch();
-        batch.begin(System.currentTimeMillis());
+        batch.begin();
         List<DbKey> keys = new ArrayList<>();
         for (long i = from; i < to; i++) {
             keys.add(new DbKey(call.db(), (prefix + ":" + i).getBytes(StandardCharsets.UTF_8)));

@@ -175,7 +175,7 @@ public final class HotKeysCommands {
 
     private Reply start(Call call) {
         HotKeys.Request request = new Options(call).parse();
-        if (!keys.start(request, System.currentTimeMillis())) {
+        if (!keys.start(request, call.batch().context().clock().monotonicMillis())) {
             throw error("hotkey tracking session already in progress");
         }
         atStart = cpuTime.get();
@@ -185,18 +185,18 @@ public final class HotKeysCommands {
     // ---- STOP, RESET, GET
 
     private Reply stop(Call call) {
-        return keys.stop(System.currentTimeMillis()) ? Reply.OK : Reply.NULL;
+        return keys.stop(call.batch().context().clock().monotonicMillis()) ? Reply.OK : Reply.NULL;
     }
 
     private Reply reset(Call call) {
-        if (!keys.clear(System.currentTimeMillis())) {
+        if (!keys.clear(call.batch().context().clock().monotonicMillis())) {
             throw error("hotkey tracking session in progress, stop tracking first");
         }
         return Reply.OK;
     }
 
     private Reply get(Call call) {
-        HotKeys.Result result = keys.result(System.currentTimeMillis());
+        HotKeys.Result result = keys.result(call.batch().context().clock().monotonicMillis());
         if (result == null) {
             return Reply.NULL;
         }
@@ -228,7 +228,10 @@ public final class HotKeysCommands {
                     result.selected().bytes());
         }
         add(fields, "net-bytes-all-commands-all-slots", result.all().bytes());
-        add(fields, "collection-start-time-unix-ms", result.startMillis());
+        add(
+                fields,
+                "collection-start-time-unix-ms",
+                call.batch().context().clock().toWallMillis(result.startMillis()));
         add(fields, "collection-duration-ms", result.millis());
         if (request.time()) {
             CpuTime now = cpuTime.get();

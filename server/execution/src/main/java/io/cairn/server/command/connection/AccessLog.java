@@ -29,6 +29,7 @@ public final class AccessLog {
     private final IntSupplier max;
     private long next;
 
+    /** The two timestamps are for display, and {@code last} is the monotonic time of the latest event. */
     private record Refusal(
             long id,
             int count,
@@ -37,7 +38,8 @@ public final class AccessLog {
             byte[] object,
             String user,
             String client,
-            long first,
+            long createdAt,
+            long updatedAt,
             long last) {
         boolean isLike(Refusal other) {
             return reason.equals(other.reason)
@@ -82,7 +84,8 @@ public final class AccessLog {
     }
 
     private synchronized void add(Session session, String reason, byte[] object, String name) {
-        long now = System.currentTimeMillis();
+        long now = counters.clock.monotonicMillis();
+        long timestamp = counters.clock.wallMillis();
         String client = ClientLine.of(session, now);
         Refusal refusal = new Refusal(
                 next,
@@ -92,7 +95,8 @@ public final class AccessLog {
                 object.length > MAX_TEXT_LENGTH ? Arrays.copyOf(object, MAX_TEXT_LENGTH) : object,
                 name.length() > MAX_TEXT_LENGTH ? name.substring(0, MAX_TEXT_LENGTH) : name,
                 client.substring(0, Math.min(client.length(), MAX_CLIENT_CHARS)),
-                now,
+                timestamp,
+                timestamp,
                 now);
         refusals.addFirst(joined(refusal));
         while (refusals.size() > max.getAsInt()) {
@@ -114,7 +118,8 @@ public final class AccessLog {
                         old.object,
                         old.user,
                         refusal.client,
-                        old.first,
+                        old.createdAt,
+                        refusal.updatedAt,
                         refusal.last);
             }
         }
@@ -127,25 +132,23 @@ public final class AccessLog {
     }
 
     /** The most recent entries, newest first. */
-    synchronized Reply last(long count, long nowMillis) {
-        return Reply.array(refusals.stream()
-                .limit(Math.max(0, count))
-                .map(refusal -> entry(refusal, nowMillis))
-                .toList());
+    synchronized Reply last(long count) {
+        return Reply.array(
+                refusals.stream().limit(Math.max(0, count)).map(this::entry).toList());
     }
 
-    private static Reply entry(Refusal refusal, long nowMillis) {
+    private Reply entry(Refusal refusal) {
         List<Reply> pairs = new ArrayList<>();
         add(pairs, "count", Reply.integer(refusal.count));
         add(pairs, "reason", Reply.bulk(refusal.reason));
         add(pairs, "context", Reply.bulk(refusal.context));
         add(pairs, "object", Reply.bulk(refusal.object));
         add(pairs, "username", Reply.bulk(refusal.user));
-        add(pairs, "age-seconds", Reply.real((nowMillis - refusal.last) / 1000.0));
+        add(pairs, "age-seconds", Reply.real((counters.clock.monotonicMillis() - refusal.last) / 1000.0));
         add(pairs, "client-info", Reply.bulk(refusal.client));
         add(pairs, "entry-id", Reply.integer(refusal.id));
-        add(pairs, "timestamp-created", Reply.integer(refusal.first));
-        add(pairs, "timestamp-last-updated", Reply.integer(refusal.last));
+        add(pairs, "timestamp-created", Reply.integer(refusal.createdAt));
+        add(pairs, "timestamp-last-updated", Reply.integer(refusal.updatedAt));
         return new Reply.Pairs(pairs);
     }
 

@@ -266,6 +266,6 @@ public final class AclCommands {
             log.clear();
             return Reply.OK;
         }
-        return log.last(call.count() == 3 ? call.integer(2) : SHOWN_FAILURES, System.currentTimeMillis());
+        return log.last(call.count() == 3 ? call.integer(2) : SHOWN_FAILURES);
     }
 }

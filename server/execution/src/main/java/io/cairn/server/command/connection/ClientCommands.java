@@ -103,7 +103,7 @@ public final class ClientCommands {
                 .sub(own("capa", -3, ClientCommands::capabilities).flags(ALLOW_BUSY))
                 .sub(own("import-source", 3, ClientCommands::importSource))
                 .sub(own("reply", 3, ClientCommands::reply))
-                .sub(own("info", 2, call -> text(List.of(Session.of(call)), false)))
+                .sub(own("info", 2, call -> text(call, List.of(Session.of(call)), false)))
                 .sub(admin("list", -2, this::list))
                 .sub(admin("kill", -3, this::kill))
                 .sub(admin("no-evict", 3, ClientCommands::noEvict))
@@ -226,7 +226,7 @@ public final class ClientCommands {
                 throw new CommandException("ERR CLIENT PAUSE mode must be WRITE or ALL");
             }
         }
-        pause.begin(call.batch().nowMillis() + Timeouts.millis(call, 2), all);
+        pause.begin(call.batch().context().clock().monotonicMillis() + Timeouts.millis(call, 2), all);
         return Reply.OK;
     }
 
@@ -247,11 +247,11 @@ public final class ClientCommands {
             throw new CommandException("ERR Invalid client ID");
         }
         Predicate<Session> wanted = ClientFilter.parse(call, isUser, false);
-        return text(sessions.all().stream().filter(wanted).toList(), true);
+        return text(call, sessions.all().stream().filter(wanted).toList(), true);
     }
 
-    private static Reply text(List<Session> listed, boolean forList) {
-        long now = System.currentTimeMillis(); // not the batch's time: no stored data depends on it
+    private static Reply text(Call call, List<Session> listed, boolean forList) {
+        long now = call.batch().context().clock().monotonicMillis();
         StringBuilder text = new StringBuilder();
         for (Session session : listed) {
             text.append(ClientLine.of(session, now)).append('\n');

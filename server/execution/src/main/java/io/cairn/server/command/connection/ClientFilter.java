@@ -23,7 +23,7 @@ final class ClientFilter {
 
     private final Call call;
     private final Predicate<String> isUser;
-    private final long nowMillis = System.currentTimeMillis();
+    private final long nowMillis;
     private final Map<String, Predicate<Session>> accepted = new HashMap<>();
     private boolean skipsCaller;
     private int at = 2;
@@ -31,6 +31,7 @@ final class ClientFilter {
     private ClientFilter(Call call, Predicate<String> isUser, boolean skipsCaller) {
         this.isUser = isUser;
         this.call = call;
+        this.nowMillis = call.batch().context().clock().monotonicMillis();
         this.skipsCaller = skipsCaller;
     }
 

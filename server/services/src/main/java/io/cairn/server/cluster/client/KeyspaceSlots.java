@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.server.cluster.SlotData;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.moves.KeyDeletion;
+import io.cairn.wal.time.Stopwatch;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.concurrent.TimeUnit;
@@ -104,10 +105,10 @@ public final class KeyspaceSlots implements SlotData {
                 change.run();
             }
         };
-        long since = System.nanoTime();
-        while (batch.tryExclusively(System.currentTimeMillis(), work) != null) {
-            if (System.nanoTime() - since > PREEMPT_AFTER_NANOS) {
-                context.preempt(() -> batch.exclusively(System.currentTimeMillis(), work));
+        long since = Stopwatch.nanos();
+        while (batch.tryExclusively(work) != null) {
+            if (Stopwatch.nanos() - since > PREEMPT_AFTER_NANOS) {
+                context.preempt(() -> batch.exclusively(work));
                 return;
             }
             LockSupport.parkNanos(this, PAUSE_NANOS);

@@ -60,7 +60,7 @@ public final class Succession {
                 .max(Comparator.comparingLong(node -> offset(liveness.get(node.id()))))
                 .filter(node -> offset(liveness.get(node.id())) >= 0);
         next.ifPresent(node -> {
-            batch.begin(System.currentTimeMillis());
+            batch.begin();
             batch.logOutOfBand(
                     ascii("CLUSTER"), ascii("FAILOVER"), ascii("FORCE"), ascii("REPLICAID"), ascii(node.id()));
             batch.commit();

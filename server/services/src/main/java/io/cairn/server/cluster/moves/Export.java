@@ -13,6 +13,7 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Directives;
 import io.cairn.wal.Wal;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,8 +95,8 @@ final class Export implements Runnable {
         }
     }
 
-    private static long now() {
-        return System.currentTimeMillis();
+    private long now() {
+        return node.engine().clock().monotonicMillis();
     }
 
     @Override
@@ -123,7 +124,7 @@ final class Export implements Runnable {
             LOG.error("slot export failed move={}", move, e);
             stay("Unexpected failure: " + e);
         }
-        long held = heldNanos == 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - heldNanos);
+        long held = heldNanos == 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(Stopwatch.nanos() - heldNanos);
         LOG.info("slot export finished move={} held_millis={} reason={}", move, held, move.message());
     }
 
@@ -312,7 +313,7 @@ final class Export implements Runnable {
         triedMillis = triedMillis == 0 ? now() : triedMillis;
         try {
             node.control().beginHandover(move.slots(), move.target());
-            heldNanos = System.nanoTime();
+            heldNanos = Stopwatch.nanos();
             return true;
         } catch (CommandException e) {
             if (e.reply().startsWith("TRYAGAIN") && now() - triedMillis < EPOCH_MILLIS) {

@@ -66,7 +66,7 @@ public final class Exports implements AutoCloseable {
                 now.myself().id(),
                 target,
                 State.CONNECTING,
-                System.currentTimeMillis())));
+                node.engine().clock().monotonicMillis())));
         for (SlotMove move : begins) {
             Export export = new Export(node, move, snapshots, new Handover(node, move, () -> ends));
             running.add(export);
@@ -92,7 +92,7 @@ public final class Exports implements AutoCloseable {
                     myId,
                     target,
                     State.FAILOVER_GRANTED,
-                    System.currentTimeMillis());
+                    node.engine().clock().monotonicMillis());
             LOG.info("resolving a slot handover that was pending before the restart move={} to={}", move, target);
             begin(move, () -> new Handover(node, move, () -> ends).await(null));
         });

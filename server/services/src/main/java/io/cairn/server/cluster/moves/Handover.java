@@ -38,8 +38,8 @@ final class Handover {
         this.ends = ends;
     }
 
-    private static long now() {
-        return System.currentTimeMillis();
+    private long now() {
+        return node.engine().clock().monotonicMillis();
     }
 
     /**

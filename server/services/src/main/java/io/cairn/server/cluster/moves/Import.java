@@ -7,6 +7,8 @@ import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.session.Session;
+import io.cairn.wal.time.Clock;
+import io.cairn.wal.time.Stopwatch;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
@@ -44,6 +46,7 @@ final class Import {
     private final ImportLink link;
     private final ImportedWrites writes;
     private final ClusterControl control;
+    private final Clock clock;
     private final Safety safety;
     private final RequestDecoder decoder = RequestDecoder.ofStream();
     private final ByteBuffer input = ByteBuffer.allocate(INPUT_BYTES);
@@ -66,18 +69,20 @@ final class Import {
             ImportLink link,
             ImportedWrites writes,
             ClusterControl control,
+            Clock clock,
             Safety safety) {
         this.move = move;
         this.session = session;
         this.link = link;
         this.writes = writes;
         this.control = control;
+        this.clock = clock;
         this.safety = safety;
     }
 
     /** Processes received input for one time slice. Returns whether more may be pending. */
     boolean run() {
-        long startNanos = System.nanoTime();
+        long startNanos = Stopwatch.nanos();
         boolean isLast = link.isClosed();
         try {
             for (ByteBuf next = link.take(); next != null; next = link.take()) {
@@ -85,7 +90,7 @@ final class Import {
                 if (isOver) {
                     return false;
                 }
-                if (System.nanoTime() - startNanos > TIME_SLICE_NANOS) {
+                if (Stopwatch.nanos() - startNanos > TIME_SLICE_NANOS) {
                     writes.commit();
                     return true;
                 }
@@ -123,7 +128,7 @@ final class Import {
     void fail(String reason) {
         if (!isOver) {
             LOG.warn("slot import failed move={} source={} reason=\"{}\"", move, move.source(), reason);
-            move.end(State.CLEANING_UP, reason, System.currentTimeMillis());
+            move.end(State.CLEANING_UP, reason, clock.monotonicMillis());
             end();
         }
     }
@@ -178,7 +183,7 @@ final class Import {
                 go(State.RECEIVING_SNAPSHOT);
                 link.acknowledge();
             }
-            move.heard(System.currentTimeMillis());
+            move.heard(clock.monotonicMillis());
         } else if (Call.is(word, "snapshot-eof") && move.state() == State.RECEIVING_SNAPSHOT) {
             db = 0; // Valkey's change stream starts in database 0, possibly without a SELECT.
             go(State.WAITING_FOR_PAUSED);
@@ -203,7 +208,7 @@ final class Import {
 
     private void ask(boolean isSafe, String word) {
         if (isSafe) {
-            askedMillis = System.currentTimeMillis();
+            askedMillis = clock.monotonicMillis();
             link.say(word);
         } else {
             isUnsafe = true;
@@ -211,6 +216,6 @@ final class Import {
     }
 
     private void go(State next) {
-        move.state(next, System.currentTimeMillis());
+        move.state(next, clock.monotonicMillis());
     }
 }

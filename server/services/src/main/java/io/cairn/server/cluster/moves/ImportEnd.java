@@ -38,7 +38,7 @@ final class ImportEnd {
     /** Records the end of a migration. Returns false if this node may not write that now. */
     boolean finish(String name, boolean hasSucceeded) {
         boolean[] isSaid = new boolean[1];
-        batch.exclusively(System.currentTimeMillis(), () -> {
+        batch.exclusively(() -> {
             if (context.deletesByItself()) {
                 batch.whole().imported(name);
                 batch.logOutOfBand(words(

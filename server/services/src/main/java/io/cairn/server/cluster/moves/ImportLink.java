@@ -2,6 +2,7 @@ package io.cairn.server.cluster.moves;
 
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.time.Clock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -30,18 +31,21 @@ final class ImportLink extends ChannelInboundHandlerAdapter {
     private static final long MAX_QUEUED_BYTES = 4 << 20;
 
     private final Channel channel;
+    private final Clock clock;
     private final Runnable woken;
     private final Queue<ByteBuf> received = new ConcurrentLinkedQueue<>();
     private final AtomicLong waitingBytes = new AtomicLong();
-    private volatile long heardNanos = System.nanoTime();
+    private volatile long heardMillis;
     private volatile boolean closed;
     private @Nullable ScheduledFuture<?> acknowledging; // confined to the event loop
 
     /**
      * @param woken called when input is available or the connection has closed
      */
-    ImportLink(Channel channel, Runnable woken) {
+    ImportLink(Channel channel, Clock clock, Runnable woken) {
         this.channel = channel;
+        this.clock = clock;
+        this.heardMillis = clock.monotonicMillis();
         this.woken = woken;
     }
 
@@ -60,7 +64,7 @@ final class ImportLink extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf in = (ByteBuf) message;
-        heardNanos = System.nanoTime();
+        heardMillis = clock.monotonicMillis();
         received.add(in);
         if (waitingBytes.addAndGet(in.readableBytes()) > MAX_QUEUED_BYTES) {
             channel.config().setAutoRead(false);
@@ -102,7 +106,7 @@ final class ImportLink extends ChannelInboundHandlerAdapter {
 
     /** Returns the time since the last input, or 0 while input is queued. */
     long silentMillis() {
-        return received.isEmpty() ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - heardNanos) : 0;
+        return received.isEmpty() ? clock.monotonicMillis() - heardMillis : 0;
     }
 
     /** Starts sending an ACK every second from the event loop, independently of the import thread. */

@@ -95,7 +95,7 @@ final class ImportedWrites {
     private void begin(SlotMove move) {
         while (true) {
             context.keyspace().awaitRows();
-            batch.begin(System.currentTimeMillis());
+            batch.begin();
             requireWanted(move);
             if (!context.isPaused() && !context.keyspace().isBehind()) {
                 return;

@@ -139,7 +139,7 @@ public final class Imports implements AutoCloseable {
                 source,
                 now.myself().id(),
                 State.WAITING_FOR_ACK,
-                System.currentTimeMillis());
+                context.clock().monotonicMillis());
         boolean isArriving = context.keyspace().state().imports().arriving().values().stream()
                 .anyMatch(slots::intersects);
         require(!isArriving, "Slot is already being imported on the target by a different migration");
@@ -161,8 +161,8 @@ public final class Imports implements AutoCloseable {
 
     private void open(Call call, SlotMove move) {
         Session session = Session.of(call);
-        ImportLink link = new ImportLink(session.wire().channel(), () -> wake(move.name()));
-        open.put(move.name(), new Import(move, session, link, writes, control, this::whenSafe));
+        ImportLink link = new ImportLink(session.wire().channel(), context.clock(), () -> wake(move.name()));
+        open.put(move.name(), new Import(move, session, link, writes, control, context.clock(), this::whenSafe));
         call.batch().whenEnded(new Outcome() {
             @Override
             public void committed(long offset) {
@@ -175,7 +175,7 @@ public final class Imports implements AutoCloseable {
             @Override
             public void failed(StorageException failure) {
                 open.remove(move.name());
-                move.end(State.FAILED, String.valueOf(failure), System.currentTimeMillis());
+                move.end(State.FAILED, String.valueOf(failure), context.clock().monotonicMillis());
             }
         });
     }
@@ -250,8 +250,11 @@ public final class Imports implements AutoCloseable {
         }
     }
 
-    private static void end(SlotMove move, boolean isTaken) {
-        move.end(isTaken ? State.SUCCESS : State.FAILED, isTaken ? "" : move.message(), System.currentTimeMillis());
+    private void end(SlotMove move, boolean isTaken) {
+        move.end(
+                isTaken ? State.SUCCESS : State.FAILED,
+                isTaken ? "" : move.message(),
+                context.clock().monotonicMillis());
     }
 
     /** Returns those of the slots that this shard does not own. */
@@ -282,7 +285,7 @@ public final class Imports implements AutoCloseable {
                 false,
                 context.keyspace().wal() != null,
                 context.committed().isActive() ? 0 : feeds.goodReplicas(REPLICA_LAG_MILLIS));
-        long untilMillis = System.currentTimeMillis() + maxMillis;
+        long untilMillis = context.clock().monotonicMillis() + maxMillis;
         feeds.waiters()
                 .waiter(all, untilMillis, reached -> {
                     if (feeds.waiters().suffices(reached, all)) {
@@ -298,7 +301,7 @@ public final class Imports implements AutoCloseable {
         CommittedOffset committed = context.committed();
         if (!committed.isActive() || committed.offset() >= offset) {
             then.accept(context.primary());
-        } else if (System.currentTimeMillis() > untilMillis || open.isEmpty()) {
+        } else if (context.clock().monotonicMillis() > untilMillis || open.isEmpty()) {
             then.accept(false);
         } else {
             try {

@@ -3,6 +3,7 @@ package io.cairn.server.cluster.moves;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.KeyWalk;
+import io.cairn.wal.time.Stopwatch;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -37,10 +38,10 @@ public final class KeyDeletion {
 
     /** Deletes keys for a few milliseconds. Returns whether keys remain. */
     public boolean run(BitSet slots) {
-        long since = System.nanoTime();
+        long since = Stopwatch.nanos();
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             while (context.keyspace().state().keysOf(slot) > 0) {
-                if (System.nanoTime() - since > TIME_SLICE_NANOS || !deleteSome(slot)) {
+                if (Stopwatch.nanos() - since > TIME_SLICE_NANOS || !deleteSome(slot)) {
                     return true;
                 }
             }
@@ -51,7 +52,7 @@ public final class KeyDeletion {
     /** Deletes some keys that no other batch has locked. Returns false if there were none. */
     private boolean deleteSome(int slot) {
         context.keyspace().awaitRows();
-        batch.begin(System.currentTimeMillis());
+        batch.begin();
         try {
             boolean mayDelete = context.deletesByItself() && context.failure() == null;
             List<byte[]> keys = mayDelete ? next(slot) : List.of();

@@ -23,7 +23,8 @@ public record MoveService(SlotMoves moves, Exports exports, Imports imports) imp
      */
     public static MoveService of(
             MovingNode node, Supplier<ReplicaFeeds> replicas, CommandExecutor executor, Supplier<CommandTable> table) {
-        SlotMoves moves = new SlotMoves(() -> node.configuration().number(ClusterDirectives.MOVES_KEPT));
+        SlotMoves moves =
+                new SlotMoves(node.engine().clock(), () -> node.configuration().number(ClusterDirectives.MOVES_KEPT));
         return new MoveService(moves, new Exports(moves, node), new Imports(moves, node, replicas, executor, table));
     }
 

@@ -1,6 +1,7 @@
 package io.cairn.server.cluster.moves;
 
 import io.cairn.server.command.Reply;
+import io.cairn.wal.time.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -17,13 +18,15 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class SlotMoves {
+    private final Clock clock;
     private final LongSupplier maxEnded;
     private final Deque<SlotMove> newestFirst = new ArrayDeque<>(); // guarded by this
 
     /**
      * @param maxEnded the number of finished migrations to keep
      */
-    public SlotMoves(LongSupplier maxEnded) {
+    public SlotMoves(Clock clock, LongSupplier maxEnded) {
+        this.clock = clock;
         this.maxEnded = maxEnded;
     }
 
@@ -85,7 +88,7 @@ public final class SlotMoves {
         return Reply.array(all);
     }
 
-    private static Reply describe(SlotMove move) {
+    private Reply describe(SlotMove move) {
         List<Reply> fields = new ArrayList<>();
         add(fields, "name", Reply.bulk(move.name()));
         add(fields, "operation", Reply.bulk(move.direction().name()));
@@ -109,7 +112,7 @@ public final class SlotMoves {
         fields.add(value);
     }
 
-    private static Reply seconds(long millis) {
-        return Reply.integer(millis / 1000);
+    private Reply seconds(long monotonicMillis) {
+        return Reply.integer(clock.toWallMillis(monotonicMillis) / 1000);
     }
 }

@@ -13,6 +13,7 @@ import io.cairn.server.net.FailedAccepts;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.tls.Handshakes;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.time.Clock;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
@@ -73,6 +74,7 @@ final class BusNetwork implements Executor, AutoCloseable {
     private final ThreadPoolExecutor names = new ThreadPoolExecutor(
             NAMES_AT_ONCE, NAMES_AT_ONCE, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), BusNetwork::namesThread);
     private final LongSupplier maxQueuedBytes;
+    private final Clock clock;
     private final SourceAddress source;
     private final HeapBudget heapBudget;
     private final int maxUnidentified;
@@ -94,7 +96,14 @@ final class BusNetwork implements Executor, AutoCloseable {
      * @param maxUnidentified the maximum number of unidentified connections
      * @param tls used if the cluster bus is configured for TLS
      */
-    BusNetwork(LongSupplier maxQueuedBytes, SourceAddress source, HeapBudget heapBudget, int maxUnidentified, Tls tls) {
+    BusNetwork(
+            LongSupplier maxQueuedBytes,
+            SourceAddress source,
+            HeapBudget heapBudget,
+            int maxUnidentified,
+            Tls tls,
+            Clock clock) {
+        this.clock = clock;
         this.tls = tls;
         handshakes = new Handshakes(tls, MAX_HANDSHAKES, true, maxUnidentified, more -> {});
         this.source = source;
@@ -228,7 +237,7 @@ final class BusNetwork implements Executor, AutoCloseable {
 
     /** Closes stalled and idle unidentified connections. */
     private void closeTimedOut() {
-        long now = System.currentTimeMillis();
+        long now = clock.monotonicMillis();
         handshakes.closeTimedOut(now);
         for (Input input : List.copyOf(accepted)) {
             if (input.isBlockingOthers(now)) {
@@ -254,7 +263,7 @@ final class BusNetwork implements Executor, AutoCloseable {
         private final Channel channel;
         private @Nullable Link link;
         private volatile boolean isUnauthenticated;
-        private long heardMillis = System.currentTimeMillis();
+        private long heardMillis = clock.monotonicMillis();
 
         Input(Channel channel, @Nullable Link link) {
             this.channel = channel;
@@ -349,7 +358,7 @@ final class BusNetwork implements Executor, AutoCloseable {
         public void received(BusMessage message) {
             Link open = link;
             if (open != null) {
-                heardMillis = System.currentTimeMillis();
+                heardMillis = clock.monotonicMillis();
                 if (accepted.remove(this)) {
                     accepted.add(this);
                 }

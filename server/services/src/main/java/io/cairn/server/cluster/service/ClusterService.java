@@ -27,6 +27,7 @@ import io.cairn.server.pubsub.Broker;
 import io.cairn.server.pubsub.Message;
 import io.cairn.server.session.Topic;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -77,7 +78,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private final CommitWatch commits;
     private final AtomicLong roleChanges = new AtomicLong();
     private final CountDownLatch loading = new CountDownLatch(1);
-    private volatile long startedMillis = System.currentTimeMillis();
+    private volatile long startedMillis;
     private final ScheduledExecutorService role =
             new ScheduledThreadPoolExecutor(1, task -> new Thread(task, "cluster-role"));
 
@@ -101,6 +102,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             throws IOException {
         this.configuration = configuration;
         this.engine = engine;
+        this.startedMillis = engine.clock().monotonicMillis();
         this.replication = replication;
         this.broker = broker;
         this.pause = pause;
@@ -116,7 +118,8 @@ public final class ClusterService implements NodePorts, AutoCloseable {
                 new SourceAddress(() -> configuration.text(Directives.SOURCE_ADDRESS)),
                 heapBudget,
                 maxUnidentified,
-                tls);
+                tls,
+                engine.clock());
         try {
             control = new NodeControl(file.read(), this, network, network::overLimit);
         } catch (IOException e) {
@@ -214,8 +217,8 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     @Override
-    public long nowMillis() {
-        return System.currentTimeMillis();
+    public Clock clock() {
+        return engine.clock();
     }
 
     @Override

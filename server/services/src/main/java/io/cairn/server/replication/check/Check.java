@@ -5,6 +5,8 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;
 import io.cairn.snapshot.digest.KeyDigests;
+import io.cairn.wal.time.Clock;
+import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -39,6 +41,7 @@ final class Check {
     private record Request(RangeDigest.Mode mode, long nowMillis, byte[] from, byte[] to) {}
 
     private final String id;
+    private final Clock clock;
     private final long bytesPerSecond;
     private final long timeoutSeconds;
     private final Supplier<@Nullable String> obstacle;
@@ -51,19 +54,21 @@ final class Check {
     private @Nullable Reply result;
     private @Nullable String endReason;
     private boolean isCorrupt; // the check ended because the keys could not be read
-    private long heardNanos = System.nanoTime();
+    private long heardNanos;
     private long offset;
 
     // Confined to the check thread.
     private long unthrottledBytes;
-    private long dueNanos = System.nanoTime();
+    private long dueNanos = Stopwatch.nanos();
 
     /**
      * @param timeoutSeconds how long the client may be silent
      * @param obstacle returns why the check must end, or null; it takes no locks
      */
-    Check(String id, long bytesPerSecond, long timeoutSeconds, Supplier<@Nullable String> obstacle) {
+    Check(String id, Clock clock, long bytesPerSecond, long timeoutSeconds, Supplier<@Nullable String> obstacle) {
         this.id = id;
+        this.clock = clock;
+        this.heardNanos = clock.monotonicNanos();
         this.bytesPerSecond = bytesPerSecond;
         this.timeoutSeconds = timeoutSeconds;
         this.obstacle = obstacle;
@@ -90,7 +95,7 @@ final class Check {
         String reason = endReason == null ? obstacle.get() : endReason;
         if (reason != null) {
             end(reason);
-        } else if (System.nanoTime() - heardNanos > TimeUnit.SECONDS.toNanos(timeoutSeconds)) {
+        } else if (clock.monotonicNanos() - heardNanos > TimeUnit.SECONDS.toNanos(timeoutSeconds)) {
             end("its client was silent for " + timeoutSeconds + " seconds");
         }
         return endReason != null;
@@ -103,7 +108,7 @@ final class Check {
         if (hasEnded()) {
             throw new CommandException((isCorrupt ? "CORRUPT " : "ERR the check was aborted: ") + endReason);
         }
-        heardNanos = System.nanoTime();
+        heardNanos = clock.monotonicNanos();
     }
 
     synchronized void submit(RangeDigest.Mode mode, long nowMillis, byte[] from, byte[] to) {
@@ -187,7 +192,7 @@ final class Check {
                 Reply.bulk(format),
                 Reply.integer(offset),
                 Reply.integer(RangeDigest.countedKeys(checkpoint.state())),
-                Reply.integer(System.currentTimeMillis()))));
+                Reply.integer(clock.wallMillis()))));
     }
 
     private synchronized void completed(Reply reply) {
@@ -203,7 +208,7 @@ final class Check {
     private void throttle(long bytes) throws IOException {
         unthrottledBytes += bytes;
         if (unthrottledBytes >= THROTTLE_STEP_BYTES) {
-            long now = System.nanoTime();
+            long now = Stopwatch.nanos();
             long lead = Math.max(dueNanos - now, -BURST_NANOS);
             dueNanos = now + lead + (long) (unthrottledBytes * 1e9 / (double) bytesPerSecond);
             unthrottledBytes = 0;
@@ -212,8 +217,8 @@ final class Check {
     }
 
     private synchronized void sleepUntil(long nanos) throws IOException {
-        while (!hasEnded() && nanos - System.nanoTime() > 0) {
-            pause(Math.min(POLL_NANOS, nanos - System.nanoTime()));
+        while (!hasEnded() && nanos - Stopwatch.nanos() > 0) {
+            pause(Math.min(POLL_NANOS, nanos - Stopwatch.nanos()));
         }
         require(!hasEnded());
     }

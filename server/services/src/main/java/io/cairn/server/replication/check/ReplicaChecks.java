@@ -112,7 +112,7 @@ public final class ReplicaChecks implements AutoCloseable {
         Session session = Session.of(call);
         Channel client = session.wire().channel();
         WeakReference<RowStore> data = new WeakReference<>(engine.keyspace().store());
-        Check check = new Check(id, bytesPerSecond, timeoutSeconds, () -> obstacle(client, link, data));
+        Check check = new Check(id, engine.clock(), bytesPerSecond, timeoutSeconds, () -> obstacle(client, link, data));
         check.heard();
         Check.Source source = asPrimary ? () -> logMarker(id) : () -> engine.checkpoint(check.awaitMarker());
         Thread before = previous == null ? null : previous.thread;
@@ -159,7 +159,7 @@ public final class ReplicaChecks implements AutoCloseable {
 
     /** Commits the marker and fixes the checkpoint under one hold of the commit lock. Writers do not wait for I/O. */
     private Checkpoint logMarker(String id) throws IOException {
-        batch.begin(System.currentTimeMillis()); // The keyspace lock precedes the flush lock.
+        batch.begin(); // The keyspace lock precedes the flush lock.
         try {
             if (engine.context().isPaused()) {
                 throw new IOException("writes are paused"); // A replica may be catching up with a fixed offset.
@@ -168,7 +168,7 @@ public final class ReplicaChecks implements AutoCloseable {
                 throw new IOException("no replica is online");
             }
             return engine.checkpoint(fix -> {
-                batch.begin(System.currentTimeMillis());
+                batch.begin();
                 batch.logOutOfBand(CheckMarker.of(id));
                 batch.whole().betweenCommits(() -> {
                     long offset = batch.commit();
@@ -211,7 +211,7 @@ public final class ReplicaChecks implements AutoCloseable {
         Latest now = of(call);
         Result result = new Result(
                 now.data,
-                System.currentTimeMillis() / 1000,
+                engine.clock().wallMillis() / 1000,
                 now.check.offset(),
                 count(call, 2),
                 count(call, 3),

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.wal.time.Clock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelConfig;
@@ -43,7 +44,7 @@ class ImportLinkTest {
     @Test
     void isReadAgainOnceLittleWaits() {
         Late channel = new Late();
-        ImportLink link = new ImportLink(channel, () -> {});
+        ImportLink link = new ImportLink(channel, Clock.SYSTEM, () -> {});
         channel.pipeline().addLast(link);
         channel.writeInbound(Unpooled.buffer(MUCH).writeZero(MUCH));
         assertFalse(channel.config().isAutoRead());
@@ -55,7 +56,7 @@ class ImportLinkTest {
     @Test
     void isReadAgainIfAllWasTakenBeforeItStopped() {
         Late channel = new Late();
-        ImportLink link = new ImportLink(channel, () -> {});
+        ImportLink link = new ImportLink(channel, Clock.SYSTEM, () -> {});
         channel.pipeline().addLast(link);
         channel.before = () -> takeAll(link);
         channel.writeInbound(Unpooled.buffer(MUCH).writeZero(MUCH));
