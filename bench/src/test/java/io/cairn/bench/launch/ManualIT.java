@@ -207,6 +207,12 @@ class ManualIT {
             assertEquals("\"boots\"\n", examples.run("redis-cli -p 6380 get cart:7"));
             examples.stop(6380);
         });
+        examples.before("-p 6390 shutdown", () -> {
+            assertEquals("\"boots\"\n", examples.run("redis-cli -p 6390 get cart:7"));
+            examples.run("cairn server --dir /var/tmp/drill --port 6390 --archive-dir /backup/cairn");
+            assertArchiveRefuses(6390);
+        });
+        examples.before("claim -p", () -> Files.move(directory.resolve("backup/cairn"), directory.resolve("gone")));
         examples.before("cairn backup follow", () -> {
             assertEquals("\"boots\"\n", examples.run("redis-cli get cart:7"));
             examples.run(REDIS + " --requirepass secret");
@@ -215,6 +221,7 @@ class ManualIT {
         try (S3Server s3 = new S3Server(directory.resolve("s3"))) {
             prepareLostMachine(s3);
             examples.runPage("docs/backup.md");
+            examples.run("cairn backup flush");
         }
     }
 
@@ -233,8 +240,15 @@ class ManualIT {
         });
         examples.before("exists cart:7", () -> {
             assertEquals("\"rope\"\n", examples.run("redis-cli get cart:8"));
-            awaitFlush();
+            assertArchiveRefuses(6379);
         });
+    }
+
+    private void assertArchiveRefuses(int port) throws IOException {
+        try (RespClient client = examples.connect(port)) {
+            String reply = String.valueOf(client.call("BACKUP", "FLUSH"));
+            assertTrue(reply.contains("belongs to another server"), reply);
+        }
     }
 
     private void awaitFlush() throws IOException {

@@ -458,11 +458,12 @@ public final class Server implements AutoCloseable {
         monitoring.close();
         scripts.awaitEnd();
         saves.close();
-        backups.close();
+        backups.cancel();
         replication.close();
         migrate.close();
         network.close();
         scripts.awaitEnd(); // otherwise closing the scheduler could wait forever for a script's thread
         scheduler.close();
+        backups.close(); // last, so that the archive receives every acknowledged write
     }
 }

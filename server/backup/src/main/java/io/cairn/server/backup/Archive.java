@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   CAIRN-BACKUP                          'cairn backup 1' LF
+ *   OWNER                                 the server that writes to it, see {@link Ownership}; readers ignore it
  *   bases/TIME-CHECKSUM                   the {@link Manifest} of a base backup
  *   rows/SHA-256                          a data file of one or more base backups
  *   log/HISTORY/OFFSET-CHECKSUM.log.lz4   a {@link LogPart}
@@ -84,11 +85,16 @@ public final class Archive {
     }
 
     static Archive open(Storage storage) throws IOException {
+        return open(storage, "check the location of the archive");
+    }
+
+    /** @param remedy the advice if there is no archive */
+    static Archive open(Storage storage, String remedy) throws IOException {
         if (!isMarked(storage)) {
             boolean exists = storage.isRemote() || new ArchiveFile(storage, "").exists();
             throw new IOException(storage.describe("")
                     + (exists ? " holds no backups: it has no file " + MARK : " does not exist")
-                    + "; check the location of the archive");
+                    + "; " + remedy);
         }
         return new Archive(storage);
     }
@@ -152,6 +158,11 @@ public final class Archive {
 
     ArchiveFile rows(Manifest.RowFile rows) {
         return file(rowsName(rows.sum()));
+    }
+
+    /** The end of a history's name, which the successive histories of one server share. */
+    static String writerOf(String history) {
+        return history.substring(history.lastIndexOf('-') + 1);
     }
 
     static String pendingName(long sequence) {

@@ -5,7 +5,11 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores files in an {@link Archive} that the server can also read.
@@ -13,15 +17,26 @@ import java.util.List;
  * <p><i>Thread-safe.</i>
  */
 final class ArchiveDestination implements Destination {
-    private final Storage storage;
+    private static final String IF_MISSING =
+            "check the location of the archive and that it is mounted or, if it is lost," + " run " + Ownership.COMMAND
+                    + " to start a new archive";
 
+    private final Storage storage;
+    private final @Nullable Ownership ownership;
+
+    /** A destination for standalone base backups, which has no owner. */
     ArchiveDestination(Storage storage) {
+        this(storage, null);
+    }
+
+    ArchiveDestination(Storage storage, @Nullable Ownership ownership) {
         this.storage = storage;
+        this.ownership = ownership;
     }
 
     /** Opens the archive for each operation, because its file system may be unmounted at any time. */
     Archive archive() throws IOException {
-        return Archive.open(storage);
+        return ownership == null ? Archive.open(storage) : Archive.open(storage, IF_MISSING);
     }
 
     /** Whether another storage is the same place. */
@@ -29,9 +44,49 @@ final class ArchiveDestination implements Destination {
         return storage.isSameAs(other);
     }
 
+    /** An archive that has been used is not created again, because an unmounted file system looks empty too. */
     @Override
-    public void prepare(Wanted wanted) throws IOException {
+    public void acquire(@Nullable Progress known, String staged, Wanted wanted) throws IOException {
+        Ownership own = Objects.requireNonNull(ownership);
+        Archive archive = known == null ? Archive.make(storage) : archive();
+        boolean isRecorded = own.isRecorded();
+        if (known == null ? !isRecorded && !histories(archive).isEmpty() : isAhead(archive, known, staged)) {
+            throw own.refusal(
+                    known == null
+                            ? "holds the history of another server"
+                            : "is ahead of this server, which is a copy of another one or was reset to an earlier state");
+        }
+        own.take(wanted);
+    }
+
+    private static boolean isAhead(Archive archive, Progress known, String staged) throws IOException {
+        long sequence = Moments.ofFileName(known.history());
+        return histories(archive).stream().anyMatch(history -> Moments.ofFileName(history) > sequence)
+                || archive.partFiles(known.history()).stream()
+                        .anyMatch(
+                                file -> LogPart.fromOf(file) >= known.position() && !file.equals(archive.file(staged)));
+    }
+
+    /** The histories that have WAL or a base backup in an archive. */
+    static Set<String> histories(Archive archive) throws IOException {
+        Set<String> histories = new HashSet<>(archive.histories());
+        readableBases(archive).forEach(base -> histories.add(base.history()));
+        histories.remove("");
+        return histories;
+    }
+
+    @Override
+    public void claim(Wanted wanted) throws IOException {
         Archive.make(storage);
+        Objects.requireNonNull(ownership).take(wanted);
+    }
+
+    @Override
+    public void requireOwned() throws IOException {
+        archive();
+        if (ownership != null) {
+            ownership.require();
+        }
     }
 
     @Override
@@ -41,7 +96,8 @@ final class ArchiveDestination implements Destination {
 
     @Override
     public void put(Path file, String name, Wanted wanted) throws IOException {
-        archive().storage().put(file, name, wanted);
+        requireOwned();
+        storage.put(file, name, wanted);
     }
 
     @Override
@@ -101,8 +157,31 @@ final class ArchiveDestination implements Destination {
         return max;
     }
 
+    /** The parts are listed first: a prune deletes the latest one only after a base backup has covered it. */
     @Override
-    public boolean hasWalAfter(String history, long offset) throws IOException {
-        return archive().partFiles(history).stream().anyMatch(file -> LogPart.fromOf(file) >= offset);
+    public boolean hasLost(Progress known) throws IOException {
+        Archive archive = archive();
+        boolean hasLastPart = !known.end().isChained()
+                || archive.partFiles(known.history()).stream()
+                        .anyMatch(file ->
+                                LogPart.checksumOf(file).equals(known.end().checksum()));
+        long baseOffset = readableBases(archive).stream()
+                .filter(base -> base.history().equals(known.history()))
+                .mapToLong(Manifest::offset)
+                .max()
+                .orElse(-1);
+        return known.baseMillis() != 0 && baseOffset < 0 || !hasLastPart && baseOffset < known.position();
+    }
+
+    private static List<Manifest> readableBases(Archive archive) throws IOException {
+        List<Manifest> bases = new ArrayList<>();
+        for (ArchiveFile file : archive.manifests()) {
+            try {
+                bases.add(archive.base(file));
+            } catch (CorruptBackupException | NoSuchFileException e) {
+                // It has been pruned, or verify reports it. Neither must prevent new backups.
+            }
+        }
+        return bases;
     }
 }

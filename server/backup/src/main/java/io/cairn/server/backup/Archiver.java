@@ -30,6 +30,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   archive/progress     the {@link Progress}
+ *   archive/owner        the tokens of its {@link Ownership}
  *   archive/part         the part that is being sent; {@code part.new} while it is written
  *   archive/rest/        hard links to the unarchived rest of a WAL that a full resync has replaced
  * </pre>
@@ -41,6 +42,7 @@ import org.slf4j.LoggerFactory;
  *       that are durable locally.
  *   <li>Unarchived WAL is retained up to a limit, and while the disk has free space. Beyond that, and whenever the WAL
  *       is replaced, a new history starts, which needs a new base backup.
+ *   <li>It sends nothing unless it owns the archive. Only {@link #claim} takes an archive from another server.
  *   <li>After a crash the next process sends either the same part again or the next one.
  * </ul>
  *
@@ -50,6 +52,7 @@ final class Archiver {
     private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
     private static final long POLL_MILLIS = 250;
     private static final long MAX_RETRY_MILLIS = 15_000;
+    private static final String NO_DATA = "there is nothing to archive: this replica has not received any data yet";
 
     /** Segments that are retained even if disk space is low: one is being filled, another one sent. */
     private static final int MIN_SEGMENTS = 4;
@@ -80,6 +83,7 @@ final class Archiver {
     private long sentNanos = System.nanoTime();
     private @Nullable Wal pinned;
     private long retryMillis = POLL_MILLIS;
+    private boolean isOwner;
     private boolean isArchiveChecked;
     private volatile boolean isBusy;
     private volatile long busySinceNanos;
@@ -88,6 +92,7 @@ final class Archiver {
     private long flushRequested;
     private long flushDone;
     private long flushFailed;
+    private boolean isClaimRequested;
 
     /** @param workDir the directory for its own files */
     Archiver(Engine engine, Destination destination, Path workDir, Supplier<Settings> settings) {
@@ -168,13 +173,14 @@ final class Archiver {
      * Archives everything that has been written so far, and waits for that.
      *
      * @param failsOnStall whether to stop waiting when the destination is reported as stalled
+     * @param wanted whether the caller is still waiting
      * @throws IOException if the attempt fails
      */
-    synchronized Progress flush(boolean failsOnStall) throws IOException {
+    synchronized Progress flush(boolean failsOnStall, Wanted wanted) throws IOException {
         long request = ++flushRequested;
         wakeUp.release();
         while (flushDone < request) {
-            if (closed) {
+            if (closed || !wanted.isWanted()) {
                 throw new InterruptedIOException("the server is shutting down");
             }
             String reason = flushFailed >= request ? failure : failsOnStall ? stall() : null;
@@ -189,15 +195,25 @@ final class Archiver {
         }
         Progress known = progress;
         if (known == null) {
-            throw new IOException("there is nothing to archive: this replica has not received any data yet");
+            throw new IOException(NO_DATA);
         }
         return known;
     }
 
+    /** Makes this server the owner of the archive and starts a new history, which still needs its base backup. */
+    synchronized void claim(Wanted wanted) throws IOException {
+        isClaimRequested = true;
+        try {
+            flush(true, wanted);
+        } finally {
+            isClaimRequested = false; // a request that has failed must not take effect later
+        }
+    }
+
     /** Archives the WAL up to a checkpoint, so that its base backup can be tied to the checksum of a part. */
-    Manifest.Lineage anchor(Checkpoint checkpoint) throws IOException {
+    Manifest.Lineage anchor(Checkpoint checkpoint, Wanted wanted) throws IOException {
         requireContinued(checkpoint, progress);
-        Progress known = requireContinued(checkpoint, flush(false));
+        Progress known = requireContinued(checkpoint, flush(false, wanted));
         if (known.position() < checkpoint.state().offset()) {
             throw notArchivedYet();
         }
@@ -304,11 +320,17 @@ final class Archiver {
 
     private void run() {
         while (!closed) {
-            long request = pendingFlush();
+            long request;
+            boolean isClaim;
+            synchronized (this) {
+                request = flushRequested > flushDone ? flushRequested : 0;
+                isClaim = isClaimRequested;
+                isClaimRequested = false;
+            }
             busySinceNanos = System.nanoTime();
             isBusy = true;
             try {
-                succeeded(round(request > 0) ? request : 0);
+                succeeded(round(request > 0, isClaim) ? request : 0);
             } catch (IOException | RuntimeException e) {
                 failed(request, e);
             } finally {
@@ -322,11 +344,6 @@ final class Archiver {
                 return;
             }
         }
-    }
-
-    /** The number of the latest flush request if it is unanswered, or 0. */
-    private synchronized long pendingFlush() {
-        return flushRequested > flushDone ? flushRequested : 0;
     }
 
     private synchronized void succeeded(long request) {
@@ -358,28 +375,43 @@ final class Archiver {
      * Sends what is due, or everything for a flush. Returns false if it stopped early, for example to start a new
      * history.
      */
-    private boolean round(boolean isFlush) throws IOException {
+    private boolean round(boolean isFlush, boolean isClaim) throws IOException {
         Wal wal = engine.wal(); // read first: the rest of a replaced WAL is preserved before the new WAL appears
         hold(wal);
-        resend();
-        if (wal != null && hasDiverged()) {
-            begin(wal, null);
+        boolean isEmptyReplica =
+                wal != null && wal.end() == 0 && !engine.context().primary();
+        if (isClaim) {
+            if (wal == null || isEmptyReplica) {
+                throw new IOException(NO_DATA);
+            }
+            restart(wal);
         }
-        isArchiveChecked = true;
+        if (!isOwner && (progress != null || wal != null && !isEmptyReplica)) {
+            destination.acquire(progress, stagedName(), () -> !closed);
+            isOwner = true;
+        }
+        resend();
         if (Files.exists(rest())) {
             sendRest();
         }
-        if (wal == null || wal.end() == 0 && !engine.context().primary()) {
-            return true; // a replica that has no data yet
+        if (wal == null || isEmptyReplica) {
+            return true;
         }
         Progress known = progress;
-        if (known == null || !known.continuesIn(wal) || !isPinned(wal, known.position())) {
+        if (known == null
+                || !known.continuesIn(wal)
+                || !isPinned(wal, known.position())
+                || (isFlush || !isArchiveChecked) && destination.hasLost(known)) {
             begin(wal, known);
             return false;
         }
+        isArchiveChecked = true;
         long end = wal.end();
         try {
             sendNew(wal, known, isFlush);
+            if (isFlush) {
+                destination.requireOwned(); // last, so that a flush never confirms a history that has been superseded
+            }
             return !closed;
         } catch (CorruptLogException e) {
             if (engine.applied() < end) {
@@ -391,20 +423,21 @@ final class Archiver {
         }
     }
 
-    /**
-     * Whether the archive is ahead of the data directory, which was therefore reset to a snapshot or cloned. Checked
-     * once per process.
-     */
-    private boolean hasDiverged() throws IOException {
-        Progress known = progress;
-        if (isArchiveChecked || known == null || !destination.hasWalAfter(known.history(), known.position())) {
-            return false;
-        }
-        LOG.warn(
-                "the archive is ahead of this server, which was reset to an earlier state or cloned history={} archived={}",
-                known.history(),
-                known.position());
-        return true;
+    /** The name in the archive of the staged part, or an empty string if there is none. */
+    private String stagedName() throws IOException {
+        LogPart part = Files.exists(staged()) ? intact(staged()) : null;
+        return part == null ? "" : Archive.partName(part);
+    }
+
+    /** Takes over the archive, and abandons the previous history. */
+    private void restart(Wal wal) throws IOException {
+        isOwner = false; // if the claim fails, it is unknown whether it has taken effect
+        destination.claim(() -> !closed);
+        Files.deleteIfExists(staged());
+        delete(rest());
+        begin(wal, null);
+        isOwner = true;
+        LOG.warn("claimed the archive; starting a new history with a new base backup");
     }
 
     /** Sends the durable WAL. It syncs only for a timeout or a flush, because extra syncs slow down writers. */
@@ -552,9 +585,7 @@ final class Archiver {
      * @param before the history that ends, if this server has written all of it
      */
     private void begin(Wal wal, @Nullable Progress before) throws IOException {
-        if (before == null) {
-            destination.prepare(() -> !closed);
-        }
+        destination.requireOwned();
         Progress last = progress;
         long sequence = sequenceAfter(Math.max(last == null ? 0 : last.sequence(), destination.sequence()));
         long position = pinApplied(wal);
@@ -568,8 +599,8 @@ final class Archiver {
                     before.position(),
                     position);
         }
-        String name =
-                Moments.fileName(sequence) + "-" + EngineOptions.randomId().substring(0, 8);
+        String writer = before == null ? EngineOptions.randomId().substring(0, 8) : Archive.writerOf(before.history());
+        String name = Moments.fileName(sequence) + "-" + writer;
         progress(Progress.from(
                 destination.place(), name, position, wal.identity().id()));
     }
@@ -584,7 +615,7 @@ final class Archiver {
         }
     }
 
-    /** Asks the thread to stop. The next process sends the remaining WAL. */
+    /** Asks the thread to stop. The next process sends any remaining WAL. */
     void end() {
         closed = true;
         wakeUp.release();

@@ -53,9 +53,12 @@ public final class BackupService implements AutoCloseable {
 
     private static final long MAX_STALL_MILLIS = 600_000;
 
-    /** How long an unresponsive archive, such as a network file system, can delay a shutdown. */
-    private static final long MAX_SHUTDOWN_MILLIS = 5000;
+    /** How long a shutdown waits for cancelled work. A thread that is blocked on the archive is then abandoned. */
+    private static final long CANCEL_MILLIS = 2000;
 
+    private static final long CLAIM_WAIT_MILLIS = 5000;
+    private static final String IN_PROGRESS = "ERR a base backup is already in progress";
+    private static final String SHUTTING_DOWN = "ERR the server is shutting down";
     private static final String WORK_DIR = "archive";
 
     private final Configuration configuration;
@@ -127,10 +130,11 @@ public final class BackupService implements AutoCloseable {
         if (directory.isEmpty()) {
             return new CommandDestination(command, engine.options().directory(), workDir, this::timeoutSeconds);
         }
+        Storage storage = Archive.isUrl(directory)
+                ? Archive.storageAt(directory, this::timeoutSeconds)
+                : new DirectoryStorage(configuration.path(BackupDirectives.ARCHIVE_DIR));
         return new ArchiveDestination(
-                Archive.isUrl(directory)
-                        ? Archive.storageAt(directory, this::timeoutSeconds)
-                        : new DirectoryStorage(configuration.path(BackupDirectives.ARCHIVE_DIR)));
+                storage, new Ownership(storage, workDir, engine.clock()::wallMillis));
     }
 
     private long timeoutSeconds() {
@@ -211,6 +215,7 @@ public final class BackupService implements AutoCloseable {
         try {
             Manifest base = take(null);
             retryMillis = POLL_MILLIS;
+            notBeforeNanos = System.nanoTime();
             return base;
         } catch (IOException | RuntimeException | Error e) {
             notBeforeNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(retryMillis);
@@ -258,7 +263,8 @@ public final class BackupService implements AutoCloseable {
 
     private Manifest takeIntoArchive(CheckpointCopy copy) throws IOException {
         Archiver running = Objects.requireNonNull(archiver);
-        Manifest base = copy.take(Objects.requireNonNull(destination), running::anchor);
+        Manifest base =
+                copy.take(Objects.requireNonNull(destination), checkpoint -> running.anchor(checkpoint, () -> !closed));
         running.hasBase(base);
         failure = null;
         prune();
@@ -266,13 +272,10 @@ public final class BackupService implements AutoCloseable {
     }
 
     private Manifest takeStandalone(CheckpointCopy copy, Storage storage) throws IOException {
-        Progress progress = archiver == null ? null : archiver.progress();
-        Archive archive = Archive.open(storage);
-        if (progress != null
-                && Catalog.read(archive).timelines().stream()
-                        .anyMatch(timeline -> timeline.history().equals(progress.history()))) {
-            throw new IOException(storage.describe("") + " holds this server's archive or a copy of it, where a"
-                    + " standalone base backup would hide later WAL: take the base backup without naming a directory");
+        if (!ArchiveDestination.histories(Archive.open(storage)).isEmpty()) {
+            throw new IOException(
+                    storage.describe("") + " holds the archive of a server, where a standalone base backup"
+                            + " would hide later WAL: name another location, or none for this server's own archive");
         }
         Destination target = new ArchiveDestination(storage);
         return copy.take(
@@ -312,6 +315,9 @@ public final class BackupService implements AutoCloseable {
         if (call.count() == 2 && call.is(1, "flush")) {
             return flush(call);
         }
+        if (call.count() == 2 && call.is(1, "claim")) {
+            return claim(call);
+        }
         if (call.count() != 1 && (call.count() != 3 || !call.is(1, "to"))) {
             throw CommandException.syntax();
         }
@@ -329,7 +335,7 @@ public final class BackupService implements AutoCloseable {
         }
         call.batch().commit(); // releases its locks before waiting
         if (!idle.tryAcquire()) {
-            throw new CommandException("ERR a base backup is already in progress");
+            throw new CommandException(IN_PROGRESS);
         }
         return Reply.bulk(await(startBase(() -> take(archiveDir))).name());
     }
@@ -347,15 +353,41 @@ public final class BackupService implements AutoCloseable {
         }
     }
 
-    /** BACKUP FLUSH: replies with the offset up to which the archive can be restored. */
-    private Reply flush(Call call) {
+    private Archiver requireArchiver() {
         Archiver running = archiver;
         if (running == null) {
             throw new CommandException("ERR there is no archive: set archive-dir or archive-command");
         }
+        return running;
+    }
+
+    /** BACKUP CLAIM: takes over or creates the archive, and replies with the name of the first new base backup. */
+    private Reply claim(Call call) {
+        Archiver running = requireArchiver();
         call.batch().commit(); // releases its locks before waiting
         try {
-            Progress progress = running.flush(true);
+            // Scheduled attempts fail quickly while the archive is refused, so one of them must not reject the claim.
+            if (!idle.tryAcquire(CLAIM_WAIT_MILLIS, TimeUnit.MILLISECONDS)) {
+                throw new CommandException(IN_PROGRESS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CommandException(SHUTTING_DOWN);
+        }
+        Future<Manifest> base = startBase(() -> {
+            running.claim(() -> !closed);
+            retryMillis = POLL_MILLIS;
+            return takeDue();
+        });
+        return Reply.bulk(await(base).name());
+    }
+
+    /** BACKUP FLUSH: replies with the offset up to which the archive can be restored. */
+    private Reply flush(Call call) {
+        Archiver running = requireArchiver();
+        call.batch().commit(); // releases its locks before waiting
+        try {
+            Progress progress = running.flush(true, () -> !closed);
             if (progress.baseMillis() == 0) {
                 throw new CommandException("ERR the WAL is archived, but its base backup is not complete yet");
             }
@@ -382,7 +414,7 @@ public final class BackupService implements AutoCloseable {
                 break;
             }
         }
-        throw new CommandException("ERR the server is shutting down");
+        throw new CommandException(SHUTTING_DOWN);
     }
 
     /** Whether a storage is {@code archive-dir}. */
@@ -418,24 +450,54 @@ public final class BackupService implements AutoCloseable {
         }
     }
 
-    /** Cancels the work in progress. Threads that are blocked on the archive are abandoned after a few seconds. */
-    @Override
-    public void close() {
+    /** Cancels base backups and the commands that wait for the archive. WAL archiving continues until {@link #close}. */
+    public void cancel() {
         closed = true;
         watch.stop();
-        long started = System.nanoTime();
+    }
+
+    /** Archives the remaining WAL within {@code archive-shutdown-timeout}. Call it when no more writes are accepted. */
+    @Override
+    public void close() {
+        cancel();
         Archiver running = archiver;
+        boolean hasEnded = true;
         if (running != null) {
+            archiveTail(running);
             running.end();
+            hasEnded = running.awaitEnd(CANCEL_MILLIS);
         }
         Thread base = taking;
-        boolean hasEnded = base == null || Archiver.hasEnded(base, MAX_SHUTDOWN_MILLIS);
-        if (running != null) {
-            long spent = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started);
-            hasEnded &= running.awaitEnd(MAX_SHUTDOWN_MILLIS - spent);
-        }
+        hasEnded &= base == null || Archiver.hasEnded(base, CANCEL_MILLIS);
         if (!hasEnded) {
             LOG.warn("the archive is not responding; archiving resumes at the next start");
         }
+    }
+
+    private void archiveTail(Archiver running) {
+        if (running.progress() == null) {
+            return; // there is no history that the WAL could continue
+        }
+        long limitNanos = TimeUnit.SECONDS.toNanos(configuration.number(BackupDirectives.ARCHIVE_SHUTDOWN_TIMEOUT));
+        long started = System.nanoTime();
+        String reason;
+        try {
+            Progress reached = running.flush(false, () -> System.nanoTime() - started < limitNanos);
+            if (reached.baseMillis() != 0) {
+                LOG.info("archived the WAL before the shutdown offset={}", reached.position());
+                return;
+            }
+            reason = "the WAL is archived, but its base backup is not complete";
+        } catch (InterruptedIOException e) {
+            reason = "archive-shutdown-timeout has expired";
+        } catch (IOException e) {
+            reason = IoErrors.reason(e);
+        }
+        LOG.error(
+                "the archive may lack the latest writes; keep the data directory, and start the server again to archive"
+                        + " them archived={} offset={} reason=\"{}\"",
+                Objects.requireNonNull(running.progress()).position(),
+                engine.offset(),
+                reason);
     }
 }

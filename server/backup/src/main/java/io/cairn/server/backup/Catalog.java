@@ -288,6 +288,29 @@ public final class Catalog {
                         + ": it is still in progress, has failed, or was deleted");
     }
 
+    /**
+     * The error for a timeline that another server went on writing beside, or null. A server cannot prevent that with
+     * {@code archive-command}, and earlier releases did not. Either timeline may hold the data that the user wants.
+     */
+    @Nullable
+    IOException conflict(Timeline timeline) {
+        for (Timeline other : timelines.subList(0, number(timeline) - 1)) {
+            if (timeline.overlaps(other)) {
+                return new IOException("timeline " + number(other) + " (to " + other.end() + ") was still written after"
+                        + " timeline " + number(timeline) + " (to " + timeline.end() + ") had started, so two servers"
+                        + " share the archive, or a clock was wrong: select one with --timeline, and run "
+                        + Ownership.COMMAND + " for the server that keeps the archive");
+            }
+        }
+        return null;
+    }
+
+    /** The {@link #conflict} of the latest timeline, or null. */
+    @Nullable
+    IOException conflict() {
+        return timelines.isEmpty() ? null : conflict(timelines.get(timelines.size() - 1));
+    }
+
     /** What a user should know before relying on the latest timeline. */
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>();

@@ -14,6 +14,7 @@ import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes each file to {@code archive-command}. A shell runs the command in the data directory, and only exit status 0
@@ -151,7 +152,15 @@ final class CommandDestination implements Destination {
     }
 
     @Override
-    public void prepare(Wanted wanted) throws IOException {
+    public void acquire(@Nullable Progress known, String staged, Wanted wanted) throws IOException {
+        if (known == null) {
+            claim(wanted);
+        }
+    }
+
+    @Override
+    public void claim(Wanted wanted) throws IOException {
+        stored = Set.of();
         putText("mark", Archive.MARK_TEXT, Archive.MARK, wanted);
     }
 

@@ -3,6 +3,7 @@ package io.cairn.server.backup;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Where the files of an {@link Archive} are sent: a {@link Storage}, or the operator's {@code archive-command}. A
@@ -14,8 +15,20 @@ interface Destination {
     /** Identifies the destination across restarts. */
     String place();
 
-    /** Creates the archive if it does not exist. */
-    void prepare(Wanted wanted) throws IOException;
+    /**
+     * Makes this process the owner of the archive, unless another server writes to it. A server that has not used the
+     * archive before creates it if necessary.
+     *
+     * @param known what this server has archived there, or null
+     * @param staged the name of a part that it may have stored in addition, or an empty string
+     */
+    void acquire(@Nullable Progress known, String staged, Wanted wanted) throws IOException;
+
+    /** Creates the archive if necessary, and makes this process its owner in place of any other server. */
+    void claim(Wanted wanted) throws IOException;
+
+    /** Fails if this process is known to be no longer the owner. */
+    default void requireOwned() throws IOException {}
 
     /** Stores a file durably under its name in the archive. */
     void put(Path file, String name, Wanted wanted) throws IOException;
@@ -40,8 +53,8 @@ interface Destination {
         return 0;
     }
 
-    /** Whether the archive is known to contain WAL of a history beyond an offset. */
-    default boolean hasWalAfter(String history, long offset) throws IOException {
+    /** Whether the archive is known to lack the base backups of a history, or its latest WAL. */
+    default boolean hasLost(Progress known) throws IOException {
         return false;
     }
 }

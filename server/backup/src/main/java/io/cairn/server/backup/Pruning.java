@@ -25,7 +25,7 @@ public record Pruning(int bases, long bytes, List<ArchiveFile> pending) {
      *
      * @param keep the minimum number of base backups to keep, at least one
      * @param beforeMillis only base backups taken up to this time are deleted
-     * @throws IOException if the archive is locked or damaged, or its latest base backup is incomplete; nothing is
+     * @throws IOException if the archive is locked, damaged or shared by two servers, or its latest base backup is incomplete; nothing is
      *     deleted then
      */
     public static Pruning run(Archive archive, int keep, long beforeMillis) throws IOException {
@@ -35,6 +35,10 @@ public record Pruning(int bases, long bytes, List<ArchiveFile> pending) {
                     archive.pending(); // before the manifests, so that no base backup is in neither list
             Catalog catalog = Catalog.read(archive);
             catalog.requireReadable();
+            IOException conflict = catalog.conflict();
+            if (conflict != null) {
+                throw conflict;
+            }
             List<Manifest> all = catalog.bases();
             if (!all.isEmpty()) {
                 archive.requireComplete(all.get(all.size() - 1));

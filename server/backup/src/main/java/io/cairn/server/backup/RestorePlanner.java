@@ -322,7 +322,11 @@ final class RestorePlanner {
 
     // ---- the result
 
-    private RestorePlan result(Timeline timeline, Manifest base, long position, long momentMillis) {
+    private RestorePlan result(Timeline timeline, Manifest base, long position, long momentMillis) throws IOException {
+        IOException conflict = target.timeline() > 0 || target.base() != null ? null : catalog.conflict(timeline);
+        if (conflict != null) {
+            throw conflict;
+        }
         List<Timeline> all = catalog.timelines();
         Timeline latest = all.get(all.size() - 1);
         if (!timeline.equals(latest)) {

@@ -60,6 +60,25 @@ public record Timeline(String history, List<Manifest> bases, List<LogPart> parts
         return to() > other.to() && identity().isValid(other.identity().id(), other.to());
     }
 
+    /** Whether another server archived writes that this timeline lacks, and that are later than its start. */
+    boolean overlaps(Timeline other) {
+        if (history.isEmpty() || other.history.isEmpty() || other.parts.isEmpty()) {
+            return false;
+        }
+        if (history.equals(other.history)) { // copies of one data directory, or the two sides of a missing part
+            return parts.stream()
+                    .filter(part -> !other.parts.contains(part))
+                    .findFirst()
+                    .filter(own -> own.from() < other.to() && own.firstMillis() < other.lastWriteMillis())
+                    .isPresent();
+        }
+        boolean includesOther =
+                to() >= other.to() && identity().isValid(other.identity().id(), other.to());
+        return !Archive.writerOf(history).equals(Archive.writerOf(other.history))
+                && other.lastWriteMillis() > sequence()
+                && !includesOther;
+    }
+
     private LogIdentity identity() {
         return parts.isEmpty() ? lastBase().identity() : lastPart().identity();
     }

@@ -89,6 +89,10 @@ public final class Verification {
             }
         }
         missingManifests(bases);
+        IOException conflict = catalog.conflict();
+        if (conflict != null) {
+            fault(conflict);
+        }
         if (bases.isEmpty()) {
             faults.add(archive.storage().describe(Archive.BASES) + " holds no base backup, so nothing can be restored");
         } else if (timelines.get(timelines.size() - 1).bases().isEmpty()) {

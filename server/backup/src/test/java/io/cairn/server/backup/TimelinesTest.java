@@ -144,6 +144,33 @@ final class TimelinesTest {
     }
 
     @Test
+    void historiesThatTwoServersWroteAtOnceNeedAChoice() throws IOException {
+        Manifest live = sample.first(HISTORY, 0, 0, 20);
+        LogPart early = sample.part(HISTORY, START, 100);
+        Manifest copy = sample.first(Moments.fileName(200) + "-11111111", 5, 100, 210);
+        assertEquals(copy, plan(Target.LATEST).base(), "the first server may have been lost");
+        sample.part(HISTORY, early.end(), 205);
+        assertRefused("two servers share the archive", Target.LATEST);
+        assertEquals(live, plan(timeline(1)).base());
+        assertEquals(1, faults().size());
+        assertThrows(IOException.class, () -> prune(1));
+
+        Manifest claimed = sample.first(Moments.fileName(400) + "-22222222", 28, 205, 410);
+        prune(1);
+        assertEquals(claimed, plan(Target.LATEST).base());
+    }
+
+    @Test
+    void forksThatTwoCopiesOfAServerWroteAtOnceNeedAChoice() throws IOException {
+        sample.first(HISTORY, 0, 0, 20);
+        LogPart common = sample.part(HISTORY, START, 100);
+        LogPart live = sample.part(HISTORY, common.end(), 200, 400);
+        sample.part(HISTORY, common.end(), 300, 500);
+        assertRefused("two servers share the archive", Target.LATEST);
+        assertEquals(List.of(common, live), plan(timeline(1)).parts());
+    }
+
+    @Test
     void aStandaloneBaseBackupDoesNotHideLaterWal() throws IOException {
         Manifest base = sample.first(HISTORY, 0, 0, 20);
         sample.standalone(50);

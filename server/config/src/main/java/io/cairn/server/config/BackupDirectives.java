@@ -27,6 +27,10 @@ public final class BackupDirectives {
     public static final Directive ARCHIVE_TIMEOUT = SECTION.directive(Kind.INTEGER, "archive-timeout", "60")
             .range(0, 1L << 30)
             .doc("Seconds after which the WAL is archived even if its segment is not full; 0 for never.");
+    public static final Directive ARCHIVE_SHUTDOWN_TIMEOUT = SECTION.directive(
+                    Kind.INTEGER, "archive-shutdown-timeout", "10")
+            .range(0, 1L << 30)
+            .doc("Maximum seconds that a shutdown waits for the remaining WAL to be archived.");
     public static final Directive ARCHIVE_LOG_MAX = SECTION.directive(
                     Kind.MEMORY, "archive-log-bytes-max", "17179869184")
             .doc(

@@ -29,6 +29,7 @@ public final class BackupTool {
         return new CommandLine(new BackupTool())
                 .addSubcommand(new TakeCommand(console))
                 .addSubcommand(new FlushCommand(console))
+                .addSubcommand(new ClaimCommand(console))
                 .addSubcommand(new ListCommand(console))
                 .addSubcommand(new VerifyCommand(console))
                 .addSubcommand(new PruneCommand(console))

@@ -50,6 +50,7 @@ final class BackupIT {
 
     private RunningServer start(String... directives) throws IOException {
         List<String> all = new ArrayList<>(List.of("--archive-timeout", "1", "--backup-interval", "0"));
+        all.addAll(List.of("--archive-shutdown-timeout", "1"));
         all.addAll(List.of(directives));
         return RunningServer.start(all.toArray(String[]::new));
     }
@@ -445,14 +446,19 @@ final class BackupIT {
         }
     }
 
-    /** A hung command does not block a shutdown. */
+    /** A hung command delays a shutdown only until archive-shutdown-timeout. */
     @Test
     void aCommandThatHangsIsEndedWithTheServer() throws IOException {
         Path began = directory.resolve("began");
-        try (RunningServer server = start("--archive-command", "touch " + began + "; exec sleep 100000")) {
-            Await.await("it hangs", () -> Files.exists(began));
-            assertTrue(server.port() > 0);
+        Path hangs = directory.resolve("hangs");
+        String command = "if test -e " + hangs + "; then touch " + began + "; exec sleep 100000; fi";
+        try (RunningServer server = start("--archive-command", command, "--archive-timeout", "0");
+                RespClient client = new RespClient(server.port())) {
+            awaitArchived(client);
+            Files.createFile(hangs);
+            client.succeed("SET", "a", "1");
         }
+        assertTrue(Files.exists(began), "the shutdown tried to archive the last write");
     }
 
     /** An unresponsive network file system does not block a shutdown, and the next start resumes archiving. */

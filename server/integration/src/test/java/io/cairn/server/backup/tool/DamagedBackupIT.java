@@ -48,7 +48,7 @@ final class DamagedBackupIT {
     private List<Path> files() throws IOException {
         try (Stream<Path> files = Files.walk(archive)) {
             return files.filter(Files::isRegularFile)
-                    .filter(file -> !file.endsWith("LOCK"))
+                    .filter(file -> !file.endsWith("LOCK") && !file.endsWith("OWNER"))
                     .sorted()
                     .toList();
         }

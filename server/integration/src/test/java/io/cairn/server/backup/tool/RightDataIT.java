@@ -114,6 +114,12 @@ final class RightDataIT {
             }
         }
         write("data", directives, "old1", "BACKUP", "old2", "old3");
+        if (directives[0].equals("--archive-dir")) {
+            try (RunningServer server = start("snapshot", directives)) {
+                assertRefused("belongs to another server", "flush", "-p", server.port());
+                ToolRun.succeed("claim", "-p", server.port());
+            }
+        }
         write("snapshot", directives, "new1", "new2");
         ToolRun.succeed("verify", archive);
         assertEquals("first new1 new2", restoredKeys(archive));
@@ -194,7 +200,8 @@ final class RightDataIT {
 
     @Test
     void everySubcommandHasHelp() {
-        for (String name : List.of("take", "flush", "list", "verify", "prune", "show", "restore", "export", "follow")) {
+        for (String name :
+                List.of("take", "flush", "claim", "list", "verify", "prune", "show", "restore", "export", "follow")) {
             assertTrue(ToolRun.succeed(name, "--help").startsWith("Usage: cairn-backup " + name), name);
         }
     }

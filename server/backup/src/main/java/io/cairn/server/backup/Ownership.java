@@ -1,0 +1,128 @@
+package io.cairn.server.backup;
+
+import io.cairn.engine.directory.EngineOptions;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The right of one server to write to an archive.
+ *
+ * <pre>
+ *   OWNER, in the archive                   'cairn owner 1' LF 'token ' TOKEN LF 'server ' DESCRIPTION LF
+ *   archive/owner, in the data directory    'cairn owner 1' LF ('token ' TOKEN LF)+
+ * </pre>
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>The owner is the process whose random token is in {@code OWNER}. It checks that before it stores a file.
+ *   <li>Each process replaces the token, so two copies of one data directory cannot both remain the owner.
+ *   <li>The data directory records the old and the new token first, so a crash in between leaves it the owner.
+ * </ul>
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class Ownership {
+    /** The remedy that every refusal names. */
+    static final String COMMAND = "cairn backup claim";
+
+    private static final String FILE = "OWNER";
+    private static final String KIND = "cairn owner";
+    private static final int VERSION = 1;
+    private static final String HEADER = KIND + " " + VERSION + "\n";
+    private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname"); // needs no name service
+
+    private record Owner(String token, String server) {}
+
+    private final Storage storage;
+    private final Path tokens;
+    private final Path dataDir;
+    private final LongSupplier wallMillis;
+    private volatile String token = EngineOptions.randomId();
+
+    /** @param workDir the archiver's directory, which is in the data directory */
+    Ownership(Storage storage, Path workDir, LongSupplier wallMillis) {
+        this.storage = storage;
+        this.tokens = workDir.resolve("owner");
+        this.dataDir = workDir.toAbsolutePath().normalize().resolveSibling("");
+        this.wallMillis = wallMillis;
+    }
+
+    /**
+     * Whether the archive belongs to this data directory; false if it has no owner.
+     *
+     * @throws IOException if it belongs to another one
+     */
+    boolean isRecorded() throws IOException {
+        Owner owner = owner();
+        if (owner != null && !ownTokens().contains(owner.token())) {
+            throw belongsTo(owner);
+        }
+        return owner != null;
+    }
+
+    /** Makes this process the owner, whoever was before. */
+    void take(Wanted wanted) throws IOException {
+        Owner before = owner();
+        if (!wanted.isWanted()) {
+            throw new InterruptedIOException("cancelled");
+        }
+        String next = EngineOptions.randomId();
+        String own = before != null && ownTokens().contains(before.token()) ? "token " + before.token() + "\n" : "";
+        DurableFiles.write(tokens, HEADER + own + "token " + next + "\n");
+        token = next;
+        String server =
+                Files.readString(HOST_NAME).strip() + ":" + dataDir + " since " + Moments.text(wallMillis.getAsLong());
+        storage.put(HEADER + "token " + next + "\nserver " + server.replaceAll("[^ -~]", "?") + "\n", FILE);
+    }
+
+    /** Fails unless this process is the owner. */
+    void require() throws IOException {
+        Owner owner = owner();
+        if (owner == null) {
+            throw new IOException(
+                    storage.describe("") + " has lost its file " + FILE + ": if the archive was emptied or"
+                            + " replaced, run " + COMMAND + " to start a new history in it");
+        }
+        if (!owner.token().equals(token)) {
+            throw belongsTo(owner);
+        }
+    }
+
+    private IOException belongsTo(Owner owner) {
+        return refusal("belongs to another server (" + owner.server() + ")");
+    }
+
+    /** The error for an archive that another server has written to. */
+    IOException refusal(String evidence) {
+        return new IOException("the archive " + storage.locate("") + " " + evidence + ": give this server its own"
+                + " archive-dir or, if it replaces the other one, run " + COMMAND);
+    }
+
+    private @Nullable Owner owner() throws IOException {
+        ArchiveFile file = new ArchiveFile(storage, FILE);
+        try {
+            Lines lines = Lines.parse(file, file.text(), KIND, VERSION);
+            return new Owner(lines.one("token"), lines.one("server"));
+        } catch (NoSuchFileException e) {
+            return null;
+        } catch (CorruptBackupException e) {
+            return new Owner("", "unknown, because " + e.getMessage());
+        }
+    }
+
+    private List<String> ownTokens() throws IOException {
+        ArchiveFile file = ArchiveFile.local(tokens);
+        try {
+            return Lines.parse(file, file.text(), KIND, VERSION).all("token");
+        } catch (NoSuchFileException | CorruptBackupException e) {
+            return List.of(); // the caller then reports that the archive belongs to another server
+        }
+    }
+}
