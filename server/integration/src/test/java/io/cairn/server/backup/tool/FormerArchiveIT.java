@@ -14,9 +14,12 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Archives of format version 1, written by commit {@code ec3e8b22}, each with the data directory of its server. That server ran: a base backup,
+ * Archives of format version 1, written by commit {@code ec3e8b22}, and one of version 2 without an owner, written by commit {@code 491206d6}.
+ * Each comes with the data directory of its server. That server ran: a base backup,
  * {@code SET a 1}, {@code HSET hash field value}, {@code SET b 2}, a restart, {@code SET c 3}, a base backup, {@code DEL a}, {@code SET d 4}, and
  * {@code SET pending 5}, which was not archived.
  */
@@ -24,9 +27,10 @@ final class FormerArchiveIT {
     @TempDir
     private Path directory;
 
-    @Test
-    void archiveDir() throws IOException {
-        unpack("version1-archive-dir.zip");
+    @ParameterizedTest
+    @ValueSource(strings = {"version1-archive-dir.zip", "version2-without-owner.zip"})
+    void archiveDir(String sample) throws IOException {
+        unpack(sample);
         Path progress = directory.resolve("data/archive/progress");
         String archive = directory.resolve("archive").toString();
         Files.writeString(progress, Files.readString(progress).replaceFirst("\nplace .*", "\nplace " + archive));
