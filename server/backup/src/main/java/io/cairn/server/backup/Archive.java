@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -71,17 +70,17 @@ public final class Archive {
     /**
      * The storage at a URL or path. This does not access it.
      *
-     * @param timeoutSeconds the time after which an upload to a bucket fails; 0 for never
+     * @param timeout the time after which an upload to a bucket fails
      */
-    static Storage storageAt(String location, LongSupplier timeoutSeconds) throws IOException {
+    static Storage storageAt(String location, TransferTimeout timeout) throws IOException {
         return isUrl(location)
-                ? new S3Storage(S3Location.parse(location), timeoutSeconds)
+                ? new S3Storage(S3Location.parse(location), timeout)
                 : new DirectoryStorage(Path.of(location).toAbsolutePath().normalize());
     }
 
     /** Opens an existing archive, given its directory or URL. */
     public static Archive open(String location) throws IOException {
-        return open(storageAt(location, () -> 0));
+        return open(storageAt(location, TransferTimeout.NONE));
     }
 
     static Archive open(Storage storage) throws IOException {
@@ -101,7 +100,7 @@ public final class Archive {
 
     /** Opens an archive, or creates one at a location that is empty apart from hidden files. */
     public static Archive make(String location) throws IOException {
-        return make(storageAt(location, () -> 0));
+        return make(storageAt(location, TransferTimeout.NONE));
     }
 
     static Archive make(Storage storage) throws IOException {

@@ -143,10 +143,10 @@ final class ArchiveDestination implements Destination {
     @Override
     public long sequence() throws IOException {
         Archive archive = archive();
-        long max = archive.histories().stream()
-                .mapToLong(Moments::ofFileName)
-                .max()
-                .orElse(0);
+        long max = 0;
+        for (String history : archive.histories()) {
+            max = Math.max(max, Math.max(Moments.ofFileName(history), lastWriteMillis(archive, history)));
+        }
         for (ArchiveFile file : archive.manifests()) {
             try {
                 max = Math.max(max, Manifest.read(file).lineage().sequence());
@@ -155,6 +155,18 @@ final class ArchiveDestination implements Destination {
             }
         }
         return max;
+    }
+
+    /** A new history must start after this time, or it would seem to overlap one whose server's clock was ahead. */
+    private static long lastWriteMillis(Archive archive, String history) throws IOException {
+        List<ArchiveFile> parts = archive.partFiles(history);
+        try {
+            return parts.isEmpty()
+                    ? 0
+                    : archive.part(history, parts.get(parts.size() - 1)).lastMillis();
+        } catch (CorruptBackupException | NoSuchFileException e) {
+            return 0; // such a part is in no timeline
+        }
     }
 
     /** The parts are listed first: a prune deletes the latest one only after a base backup has covered it. */

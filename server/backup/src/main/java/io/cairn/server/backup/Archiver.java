@@ -10,6 +10,7 @@ import io.cairn.wal.LogTruncatedException;
 import io.cairn.wal.Pin;
 import io.cairn.wal.RecordClock;
 import io.cairn.wal.Wal;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -67,6 +68,7 @@ final class Archiver {
     record Settings(long timeoutMillis, long maxBytes, long stallMillis) {}
 
     private final Engine engine;
+    private final Clock clock;
     private final Destination destination;
     private final Path workDir;
     private final Supplier<Settings> settings;
@@ -80,7 +82,7 @@ final class Archiver {
     private volatile @Nullable String failure;
     private final LongAdder gaps = new LongAdder();
     private final LongAdder sentBytes = new LongAdder();
-    private long sentNanos = System.nanoTime();
+    private long sentNanos;
     private @Nullable Wal pinned;
     private long retryMillis = POLL_MILLIS;
     private boolean isOwner;
@@ -97,6 +99,8 @@ final class Archiver {
     /** @param workDir the directory for its own files */
     Archiver(Engine engine, Destination destination, Path workDir, Supplier<Settings> settings) {
         this.engine = engine;
+        this.clock = engine.clock();
+        this.sentNanos = clock.monotonicNanos();
         this.destination = destination;
         this.workDir = workDir;
         this.settings = settings;
@@ -154,7 +158,7 @@ final class Archiver {
     @Nullable
     String stall() {
         long millis = settings.get().stallMillis();
-        return isBusy && System.nanoTime() - busySinceNanos >= TimeUnit.MILLISECONDS.toNanos(millis)
+        return isBusy && clock.monotonicNanos() - busySinceNanos >= TimeUnit.MILLISECONDS.toNanos(millis)
                 ? "the archive has not responded for " + millis / 1000 + " seconds"
                 : null;
     }
@@ -221,14 +225,14 @@ final class Archiver {
                 known.history(),
                 known.end(),
                 known.baseMillis() == 0 ? "" : Moments.fileName(known.baseMillis()),
-                sequenceAfter(known.sequence()));
+                sequenceAfter(known.sequence(), clock));
     }
 
     /**
      * The next value of the logical clock that orders histories and base backups, even if the wall clock was set back.
      */
-    static long sequenceAfter(long previous) {
-        return Math.max(System.currentTimeMillis(), previous + 1);
+    static long sequenceAfter(long previous, Clock clock) {
+        return Math.max(clock.wallMillis(), previous + 1);
     }
 
     /** Fails unless the history passes through the checkpoint. */
@@ -327,7 +331,7 @@ final class Archiver {
                 isClaim = isClaimRequested;
                 isClaimRequested = false;
             }
-            busySinceNanos = System.nanoTime();
+            busySinceNanos = clock.monotonicNanos();
             isBusy = true;
             try {
                 succeeded(round(request > 0, isClaim) ? request : 0);
@@ -445,7 +449,7 @@ final class Archiver {
         Progress known = from;
         long timeout = settings.get().timeoutMillis();
         boolean isTime =
-                isFlush || timeout > 0 && System.nanoTime() - sentNanos >= TimeUnit.MILLISECONDS.toNanos(timeout);
+                isFlush || timeout > 0 && clock.monotonicNanos() - sentNanos >= TimeUnit.MILLISECONDS.toNanos(timeout);
         if (isTime && wal.end() > known.position()) {
             wal.sync();
         }
@@ -490,9 +494,9 @@ final class Archiver {
         if (end > from) {
             return end;
         }
-        try (RecordClock clock = wal.clock()) { // a single record is larger than that size
-            clock.millisAt(from + 1);
-            return clock.recordEnd();
+        try (RecordClock times = wal.clock()) { // a single record is larger than that size
+            times.millisAt(from + 1);
+            return times.recordEnd();
         }
     }
 
@@ -507,14 +511,14 @@ final class Archiver {
     /** Sends the staged part. */
     private Progress put(LogPart part, Progress known) throws IOException {
         destination.put(staged(), Archive.partName(part), () -> !closed && !isReleased);
-        busySinceNanos = System.nanoTime();
+        busySinceNanos = clock.monotonicNanos();
         Progress next = advance(known, part);
         Files.delete(staged());
         Pin held = pin;
         if (held != null) {
             held.advance(part.to());
         }
-        sentNanos = System.nanoTime();
+        sentNanos = clock.monotonicNanos();
         sentBytes.add(part.to() - part.from());
         return next;
     }
@@ -587,7 +591,7 @@ final class Archiver {
     private void begin(Wal wal, @Nullable Progress before) throws IOException {
         destination.requireOwned();
         Progress last = progress;
-        long sequence = sequenceAfter(Math.max(last == null ? 0 : last.sequence(), destination.sequence()));
+        long sequence = sequenceAfter(Math.max(last == null ? 0 : last.sequence(), destination.sequence()), clock);
         long position = pinApplied(wal);
         if (before != null) {
             boolean isSame = before.isOf(wal.identity()) && before.position() <= wal.end();

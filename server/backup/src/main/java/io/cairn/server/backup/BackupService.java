@@ -15,6 +15,7 @@ import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import io.cairn.wal.PeriodicTask;
 import io.cairn.wal.Wal;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
@@ -63,6 +64,8 @@ public final class BackupService implements AutoCloseable {
 
     private final Configuration configuration;
     private final Engine engine;
+    private final Clock clock;
+    private final TransferTimeout timeout;
     private final String version;
     private final Path workDir;
     private final @Nullable Destination destination;
@@ -74,7 +77,8 @@ public final class BackupService implements AutoCloseable {
     private volatile @Nullable Thread taking; // the thread of the latest base backup
     private volatile @Nullable Manifest last;
     private volatile @Nullable String failure; // of the last base backup to the archive
-    private volatile long notBeforeNanos = System.nanoTime();
+    private volatile long lastBaseMillis; // monotonic: when the last base backup to the archive started
+    private volatile long notBeforeMillis; // monotonic: when a failed base backup is retried
     private volatile long retryMillis = POLL_MILLIS;
     private volatile long lastSeconds = -1;
 
@@ -87,6 +91,8 @@ public final class BackupService implements AutoCloseable {
     public BackupService(Configuration configuration, Engine engine, String version) throws IOException {
         this.configuration = configuration;
         this.engine = engine;
+        this.clock = engine.clock();
+        this.timeout = TransferTimeout.of(clock, () -> configuration.number(BackupDirectives.ARCHIVE_COMMAND_TIMEOUT));
         this.version = version;
         this.workDir = engine.options().directory().resolve(WORK_DIR);
         this.destination = destination();
@@ -128,17 +134,12 @@ public final class BackupService implements AutoCloseable {
             return null;
         }
         if (directory.isEmpty()) {
-            return new CommandDestination(command, engine.options().directory(), workDir, this::timeoutSeconds);
+            return new CommandDestination(command, engine.options().directory(), workDir, timeout);
         }
         Storage storage = Archive.isUrl(directory)
-                ? Archive.storageAt(directory, this::timeoutSeconds)
+                ? Archive.storageAt(directory, timeout)
                 : new DirectoryStorage(configuration.path(BackupDirectives.ARCHIVE_DIR));
-        return new ArchiveDestination(
-                storage, new Ownership(storage, workDir, engine.clock()::wallMillis));
-    }
-
-    private long timeoutSeconds() {
-        return configuration.number(BackupDirectives.ARCHIVE_COMMAND_TIMEOUT);
+        return new ArchiveDestination(storage, new Ownership(storage, workDir, clock));
     }
 
     /** Starts archiving. Call this after the data is loaded. */
@@ -148,6 +149,10 @@ public final class BackupService implements AutoCloseable {
             Files.createDirectories(workDir);
             engine.context().onReplacement(this::replaced);
             running.start();
+            Progress known = running.progress();
+            if (known != null) { // only the wall clock spans a restart, and it may have been set back
+                lastBaseMillis = clock.monotonicMillis() - Math.abs(clock.wallMillis() - known.baseMillis());
+            }
             watch.start();
         }
     }
@@ -179,12 +184,10 @@ public final class BackupService implements AutoCloseable {
     }
 
     private boolean isDue(Progress progress) {
-        long now = System.currentTimeMillis();
+        long now = clock.monotonicMillis();
         long interval = TimeUnit.SECONDS.toMillis(configuration.number(BackupDirectives.BACKUP_INTERVAL));
-        return System.nanoTime() - notBeforeNanos >= 0
-                && (progress.baseMillis() == 0
-                        || interval > 0
-                                && Math.abs(now - progress.baseMillis()) >= interval); // the clock may be set back
+        return now >= notBeforeMillis
+                && (progress.baseMillis() == 0 || interval > 0 && now - lastBaseMillis >= interval);
     }
 
     /**
@@ -215,10 +218,10 @@ public final class BackupService implements AutoCloseable {
         try {
             Manifest base = take(null);
             retryMillis = POLL_MILLIS;
-            notBeforeNanos = System.nanoTime();
+            notBeforeMillis = 0;
             return base;
         } catch (IOException | RuntimeException | Error e) {
-            notBeforeNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(retryMillis);
+            notBeforeMillis = clock.monotonicMillis() + retryMillis;
             retryMillis = Math.min(2 * retryMillis, MAX_RETRY_MILLIS);
             throw e;
         }
@@ -229,8 +232,8 @@ public final class BackupService implements AutoCloseable {
         if (closed) {
             throw new InterruptedIOException("the server is shutting down");
         }
-        long started = System.nanoTime();
-        Storage named = location == null ? null : Archive.storageAt(location, this::timeoutSeconds);
+        long started = clock.monotonicNanos();
+        Storage named = location == null ? null : Archive.storageAt(location, timeout);
         Storage elsewhere = named == null || isArchive(named) ? null : named;
         try {
             Files.createDirectories(workDir);
@@ -239,7 +242,7 @@ public final class BackupService implements AutoCloseable {
             if (elsewhere == null || archiver == null) { // a standalone backup must not hide a failing archive
                 last = base;
             }
-            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started);
+            long millis = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos() - started);
             LOG.info(
                     "base backup completed name={} offset={} keys={} bytes={} millis={}",
                     base.name(),
@@ -263,9 +266,11 @@ public final class BackupService implements AutoCloseable {
 
     private Manifest takeIntoArchive(CheckpointCopy copy) throws IOException {
         Archiver running = Objects.requireNonNull(archiver);
+        long startMillis = clock.monotonicMillis();
         Manifest base =
                 copy.take(Objects.requireNonNull(destination), checkpoint -> running.anchor(checkpoint, () -> !closed));
         running.hasBase(base);
+        lastBaseMillis = startMillis;
         failure = null;
         prune();
         return base;
@@ -279,14 +284,15 @@ public final class BackupService implements AutoCloseable {
         }
         Destination target = new ArchiveDestination(storage);
         return copy.take(
-                target, checkpoint -> new Manifest.Lineage("", null, "", Archiver.sequenceAfter(target.sequence())));
+                target,
+                checkpoint -> new Manifest.Lineage("", null, "", Archiver.sequenceAfter(target.sequence(), clock)));
     }
 
     private void prune() {
         int keep = configuration.count(BackupDirectives.BACKUP_KEEP);
         if (keep > 0 && destination instanceof ArchiveDestination readable) {
             try {
-                Pruning pruned = Pruning.run(readable.archive(), keep, System.currentTimeMillis() - keepMillis(keep));
+                Pruning pruned = Pruning.run(readable.archive(), keep, clock.wallMillis() - keepMillis(keep));
                 if (pruned.bases() > 0) {
                     LOG.info("pruned the archive bases={} bytes={}", pruned.bases(), pruned.bytes());
                 }
@@ -479,10 +485,10 @@ public final class BackupService implements AutoCloseable {
             return; // there is no history that the WAL could continue
         }
         long limitNanos = TimeUnit.SECONDS.toNanos(configuration.number(BackupDirectives.ARCHIVE_SHUTDOWN_TIMEOUT));
-        long started = System.nanoTime();
+        long started = clock.monotonicNanos();
         String reason;
         try {
-            Progress reached = running.flush(false, () -> System.nanoTime() - started < limitNanos);
+            Progress reached = running.flush(false, () -> clock.monotonicNanos() - started < limitNanos);
             if (reached.baseMillis() != 0) {
                 LOG.info("archived the WAL before the shutdown offset={}", reached.position());
                 return;

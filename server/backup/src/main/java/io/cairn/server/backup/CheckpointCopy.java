@@ -4,6 +4,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.wal.Wal;
+import io.cairn.wal.time.Stopwatch;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -35,7 +36,7 @@ final class CheckpointCopy {
     private final String version;
     private final Wanted wanted;
     private long stepBytes;
-    private long stepNanos = System.nanoTime();
+    private long stepNanos = Stopwatch.nanos();
 
     /**
      * @param workDir a directory for temporary files
@@ -54,7 +55,7 @@ final class CheckpointCopy {
             throw new IOException("a base backup needs the WAL, and this server runs with wal no: use SAVE");
         }
         try (Checkpoint checkpoint = engine.checkpoint()) {
-            long now = System.currentTimeMillis();
+            long now = engine.clock().wallMillis();
             long recordMillis = wal.millisAt(checkpoint.state().offset());
             checkpoint.releaseWal(); // the archiver has its own pin
             Manifest.Lineage lineage = placement.of(checkpoint);
@@ -137,10 +138,10 @@ final class CheckpointCopy {
         }
         stepBytes = 0;
         try {
-            Thread.sleep(pauseMillis(System.nanoTime() - stepNanos));
+            Thread.sleep(pauseMillis(Stopwatch.nanos() - stepNanos));
         } catch (InterruptedException e) {
             throw new InterruptedIOException("cancelled");
         }
-        stepNanos = System.nanoTime();
+        stepNanos = Stopwatch.nanos();
     }
 }

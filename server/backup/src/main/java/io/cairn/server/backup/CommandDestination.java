@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -37,19 +37,19 @@ final class CommandDestination implements Destination {
     private final String command;
     private final Path data;
     private final Path scratch;
-    private final LongSupplier timeoutSeconds;
+    private final TransferTimeout timeout;
     private volatile Set<String> stored = Set.of();
 
     /**
      * @param data the data directory
      * @param scratch a directory in it for temporary files
-     * @param timeoutSeconds the time after which a command is killed; 0 for never
+     * @param timeout the time after which a command is killed
      */
-    CommandDestination(String command, Path data, Path scratch, LongSupplier timeoutSeconds) {
+    CommandDestination(String command, Path data, Path scratch, TransferTimeout timeout) {
         this.command = command;
         this.data = data;
         this.scratch = scratch;
-        this.timeoutSeconds = timeoutSeconds;
+        this.timeout = timeout;
     }
 
     /** Replaces {@code %p}, {@code %f} and {@code %%} in one pass, as PostgreSQL does. */
@@ -90,7 +90,7 @@ final class CommandDestination implements Destination {
                     .redirectOutput(output.toFile())
                     .start();
             process.getOutputStream().close();
-            if (!await(process, new TransferTimeout(timeoutSeconds, bytes), wanted)) {
+            if (!await(process, timeout.start(bytes), wanted)) {
                 throw new IOException(
                         "archive-command was killed after archive-command-timeout for " + name + text(output));
             }
@@ -104,13 +104,13 @@ final class CommandDestination implements Destination {
     }
 
     /** Waits for a process; returns false if it timed out. */
-    private static boolean await(Process process, TransferTimeout timeout, Wanted wanted) throws IOException {
+    private static boolean await(Process process, BooleanSupplier hasExpired, Wanted wanted) throws IOException {
         try {
             while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
                 if (!wanted.isWanted()) {
                     throw new InterruptedIOException("archive-command was cancelled");
                 }
-                if (timeout.hasExpired()) {
+                if (hasExpired.getAsBoolean()) {
                     return false;
                 }
             }

@@ -48,7 +48,7 @@ interface Destination {
     /** Called when a base backup has failed, before the result of {@link #beginBase} is closed. */
     default void aborted() throws IOException {}
 
-    /** The greatest {@link Manifest.Lineage#sequence} that the archive is known to contain. */
+    /** The greatest {@link Manifest.Lineage#sequence} or WAL timestamp that the archive is known to contain. */
     default long sequence() throws IOException {
         return 0;
     }

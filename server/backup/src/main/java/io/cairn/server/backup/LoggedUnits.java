@@ -1,5 +1,6 @@
 package io.cairn.server.backup;
 
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,9 +21,9 @@ import java.util.List;
 public record LoggedUnits(
         long position, int timeline, List<LoggedUnit> before, List<LoggedUnit> after, List<String> notes) {
     /** Reads up to {@code count} units on either side of a target, including those that a base backup covers. */
-    public static LoggedUnits around(Archive archive, Target target, int count) throws IOException {
+    public static LoggedUnits around(Archive archive, Target target, int count, Clock clock) throws IOException {
         Catalog catalog = Catalog.read(archive);
-        RestorePlan plan = RestorePlanner.plan(catalog, target, System.currentTimeMillis());
+        RestorePlan plan = RestorePlanner.plan(catalog, target, clock.wallMillis());
         List<LogPart> parts = plan.timeline().parts();
         List<LoggedUnit> before = new ArrayList<>();
         for (int i = parts.size() - 1; i >= 0 && before.size() < count; i--) {

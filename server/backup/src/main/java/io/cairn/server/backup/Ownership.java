@@ -1,13 +1,13 @@
 package io.cairn.server.backup;
 
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,15 +43,15 @@ final class Ownership {
     private final Storage storage;
     private final Path tokens;
     private final Path dataDir;
-    private final LongSupplier wallMillis;
+    private final Clock clock;
     private volatile String token = EngineOptions.randomId();
 
     /** @param workDir the archiver's directory, which is in the data directory */
-    Ownership(Storage storage, Path workDir, LongSupplier wallMillis) {
+    Ownership(Storage storage, Path workDir, Clock clock) {
         this.storage = storage;
         this.tokens = workDir.resolve("owner");
         this.dataDir = workDir.toAbsolutePath().normalize().resolveSibling("");
-        this.wallMillis = wallMillis;
+        this.clock = clock;
     }
 
     /**
@@ -78,7 +78,7 @@ final class Ownership {
         DurableFiles.write(tokens, HEADER + own + "token " + next + "\n");
         token = next;
         String server =
-                Files.readString(HOST_NAME).strip() + ":" + dataDir + " since " + Moments.text(wallMillis.getAsLong());
+                Files.readString(HOST_NAME).strip() + ":" + dataDir + " since " + Moments.text(clock.wallMillis());
         storage.put(HEADER + "token " + next + "\nserver " + server.replaceAll("[^ -~]", "?") + "\n", FILE);
     }
 

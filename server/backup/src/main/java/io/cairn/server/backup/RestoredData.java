@@ -77,7 +77,7 @@ public final class RestoredData implements Closeable {
             for (Reply name : ((Reply.Array) answer(batch, db, ascii("KEYS"), pattern)).items()) {
                 byte[] key = bytes(name);
                 long due = ((Reply.Int) answer(batch, db, ascii("PEXPIRETIME"), key)).value();
-                if (due > 0 && due <= System.currentTimeMillis()) {
+                if (due > 0 && due <= engine.clock().wallMillis()) {
                     expired++;
                     continue;
                 }

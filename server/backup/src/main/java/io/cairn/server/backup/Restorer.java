@@ -15,6 +15,7 @@ import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.server.replay.FileCommands;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Function;
@@ -55,12 +56,14 @@ public final class Restorer {
     public record Result(long keys, long offset, long momentMillis, long expired) {}
 
     private final Archive archive;
+    private final Clock clock;
     private final Listener listener;
     private long collectedAt;
 
     /** Creates a restorer for an archive. */
-    public Restorer(Archive archive, Listener listener) {
+    public Restorer(Archive archive, Clock clock, Listener listener) {
         this.archive = archive;
+        this.clock = clock;
         this.listener = listener;
     }
 
@@ -84,7 +87,7 @@ public final class Restorer {
 
     private Result planAndRestore(Target target, Function<Manifest, EngineOptions> options, Expiring expiring)
             throws IOException {
-        RestorePlan plan = RestorePlanner.plan(Catalog.read(archive), target, System.currentTimeMillis());
+        RestorePlan plan = RestorePlanner.plan(Catalog.read(archive), target, clock.wallMillis());
         Manifest base = plan.base();
         EngineOptions into = options.apply(base);
         DirectoryRestore.requireFree(into.directory());
@@ -142,8 +145,7 @@ public final class Restorer {
         run(restore, plan, batch, executor);
         reportSkipped(restore.context().keyspace().divergence());
         long offset = state.offset();
-        long expired =
-                new Expiry(restore, batch, executor, expiring, plan.momentMillis(), System.currentTimeMillis()).apply();
+        long expired = new Expiry(restore, batch, executor, expiring, plan.momentMillis(), clock.wallMillis()).apply();
         return new Result(restore.finish(), offset, plan.momentMillis(), expired);
     }
 

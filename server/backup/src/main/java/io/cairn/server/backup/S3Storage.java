@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
@@ -55,18 +54,18 @@ final class S3Storage implements Storage {
     private static final long PART_BYTES = 256 << 20;
 
     private final S3Location location;
-    private final LongSupplier timeoutSeconds;
+    private final TransferTimeout timeout;
     private final long partBytes;
     private final S3Client client;
 
-    S3Storage(S3Location location, LongSupplier timeoutSeconds) throws IOException {
-        this(location, timeoutSeconds, PART_BYTES);
+    S3Storage(S3Location location, TransferTimeout timeout) throws IOException {
+        this(location, timeout, PART_BYTES);
     }
 
     /** @param partBytes larger files are sent as multipart uploads */
-    S3Storage(S3Location location, LongSupplier timeoutSeconds, long partBytes) throws IOException {
+    S3Storage(S3Location location, TransferTimeout timeout, long partBytes) throws IOException {
         this.location = location;
-        this.timeoutSeconds = timeoutSeconds;
+        this.timeout = timeout;
         this.partBytes = partBytes;
         try {
             this.client = client(location);
@@ -172,7 +171,7 @@ final class S3Storage implements Storage {
 
     @Override
     public void put(Path file, String name, Wanted wanted) throws IOException {
-        new S3Upload(client, location, name, file, partBytes).run(timeoutSeconds, wanted);
+        new S3Upload(client, location, name, file, partBytes).run(timeout, wanted);
     }
 
     @Override

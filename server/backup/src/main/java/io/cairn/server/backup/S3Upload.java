@@ -17,7 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.LongSupplier;
+import java.util.function.BooleanSupplier;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -46,19 +46,19 @@ final class S3Upload {
         this.partBytes = partBytes;
     }
 
-    void run(LongSupplier timeoutSeconds, Wanted wanted) throws IOException {
+    void run(TransferTimeout timeout, Wanted wanted) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             long bytes = channel.size();
             FutureTask<Long> transfer = new FutureTask<>(() -> send(channel, bytes));
             Thread thread = new Thread(transfer, "upload");
             thread.setDaemon(true);
             thread.start();
-            TransferTimeout timeout = new TransferTimeout(timeoutSeconds, bytes);
+            BooleanSupplier hasExpired = timeout.start(bytes);
             while (!hasEnded(transfer)) {
                 if (!wanted.isWanted()) {
                     throw new InterruptedIOException("cancelled");
                 }
-                if (timeout.hasExpired()) {
+                if (hasExpired.getAsBoolean()) {
                     throw new IOException("the upload of " + location.url(name) + " timed out: check the network and"
                             + " the S3 service, or raise archive-command-timeout");
                 }

@@ -1,29 +1,33 @@
 package io.cairn.server.backup;
 
-import java.util.concurrent.TimeUnit;
+import io.cairn.wal.time.Clock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * The time limit of one file's transfer: {@code archive-command-timeout}, plus a second per MiB. It starts when it is
- * created, and follows changes of the directive.
+ * The time limit of one file's transfer.
  *
  * <p><i>Thread-safe.</i>
  */
-final class TransferTimeout {
-    private static final long MIN_BYTES_PER_SECOND = 1 << 20;
+interface TransferTimeout {
+    /** No limit. */
+    TransferTimeout NONE = bytes -> () -> false;
 
-    private final LongSupplier seconds;
-    private final long extraSeconds;
-    private final long startNanos = System.nanoTime();
+    /** Starts the limit for a file of the given size. The result tells whether it has expired. */
+    BooleanSupplier start(long bytes);
 
-    /** @param seconds 0 for no limit */
-    TransferTimeout(LongSupplier seconds, long bytes) {
-        this.seconds = seconds;
-        this.extraSeconds = bytes / MIN_BYTES_PER_SECOND;
-    }
-
-    boolean hasExpired() {
-        long timeout = seconds.getAsLong();
-        return timeout > 0 && TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos) >= timeout + extraSeconds;
+    /**
+     * A limit of some seconds, plus one per MiB.
+     *
+     * @param seconds the current value of {@code archive-command-timeout}; 0 for no limit
+     */
+    static TransferTimeout of(Clock clock, LongSupplier seconds) {
+        return bytes -> {
+            long startMillis = clock.monotonicMillis();
+            return () -> {
+                long limit = seconds.getAsLong();
+                return limit > 0 && (clock.monotonicMillis() - startMillis) / 1000 >= limit + (bytes >> 20);
+            };
+        };
     }
 }

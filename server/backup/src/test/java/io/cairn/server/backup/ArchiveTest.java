@@ -10,6 +10,7 @@ import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.wal.LogIdentity;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
@@ -170,7 +171,7 @@ final class ArchiveTest {
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, "--dir", directory.toString());
         EngineOptions options = new EngineSettings(configuration).options();
-        Restorer restorer = new Restorer(archive, text -> {});
+        Restorer restorer = new Restorer(archive, Clock.SYSTEM, text -> {});
         return String.valueOf(assertThrows(
                         IOException.class, () -> restorer.restore(Target.LATEST, base -> options, Expiring.AS_IT_WAS))
                 .getMessage());

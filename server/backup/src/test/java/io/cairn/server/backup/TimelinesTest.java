@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -140,7 +141,11 @@ final class TimelinesTest {
         assertEquals(latest, plan(Target.LATEST).base());
         long future = System.currentTimeMillis() + HOUR;
         sample.standalone(future);
-        assertEquals(future + 1, Archiver.sequenceAfter(new ArchiveDestination(sample.archive.storage()).sequence()));
+        assertEquals(
+                future + 1,
+                Archiver.sequenceAfter(new ArchiveDestination(sample.archive.storage()).sequence(), Clock.SYSTEM));
+        sample.part(HISTORY, START, future + HOUR);
+        assertEquals(future + HOUR, new ArchiveDestination(sample.archive.storage()).sequence());
     }
 
     @Test

@@ -33,7 +33,7 @@ final class ArchiverIT {
             Path scratch = Files.createDirectory(data.resolve("archive"));
             AtomicLong stallMillis = new AtomicLong(3_600_000);
             Destination destination = new CommandDestination(
-                    "touch began; until test -e go; do sleep 0.05; done", data, scratch, () -> 0);
+                    "touch began; until test -e go; do sleep 0.05; done", data, scratch, TransferTimeout.NONE);
             Archiver archiver = new Archiver(
                     engine, destination, scratch, () -> new Archiver.Settings(0, Long.MAX_VALUE, stallMillis.get()));
             archiver.start();

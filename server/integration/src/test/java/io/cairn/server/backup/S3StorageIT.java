@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.snapshot.peer.S3Server;
 import io.cairn.wal.LogIdentity;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -36,7 +37,7 @@ final class S3StorageIT {
     @BeforeEach
     void start() throws IOException {
         s3 = new S3Server(directory.resolve("s3"));
-        storage = new S3Storage(S3Location.parse(s3.url("a")), () -> 0, PART_BYTES);
+        storage = new S3Storage(S3Location.parse(s3.url("a")), TransferTimeout.NONE, PART_BYTES);
     }
 
     @AfterEach
@@ -79,7 +80,9 @@ final class S3StorageIT {
     void anUploadToAnUnresponsiveServiceTimesOutAndCanBeCancelled() throws IOException {
         Path file = Files.writeString(directory.resolve("file"), "text");
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-            Storage stuck = Archive.storageAt("http://127.0.0.1:" + silent.getLocalPort() + "/backups", () -> 1);
+            Storage stuck = Archive.storageAt(
+                    "http://127.0.0.1:" + silent.getLocalPort() + "/backups",
+                    TransferTimeout.of(Clock.SYSTEM, () -> 1));
             assertThrows(InterruptedIOException.class, () -> stuck.put(file, "name", () -> false));
             IOException late = assertThrows(IOException.class, () -> stuck.put(file, "name", () -> true));
             assertTrue(late.getMessage().contains("timed out"), late.getMessage());

@@ -3,6 +3,7 @@ package io.cairn.server.backup.tool;
 import io.cairn.server.tool.CommandLines;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
+import io.cairn.wal.time.Clock;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -33,8 +34,8 @@ public final class BackupTool {
                 .addSubcommand(new ListCommand(console))
                 .addSubcommand(new VerifyCommand(console))
                 .addSubcommand(new PruneCommand(console))
-                .addSubcommand(new ShowCommand(console))
-                .addSubcommand(new RestoreCommand(console))
+                .addSubcommand(new ShowCommand(console, Clock.SYSTEM))
+                .addSubcommand(new RestoreCommand(console, Clock.SYSTEM))
                 .addSubcommand(new ExportCommand(console))
                 .addSubcommand(new FollowCommand());
     }

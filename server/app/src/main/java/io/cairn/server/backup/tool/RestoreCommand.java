@@ -10,6 +10,7 @@ import io.cairn.server.config.EngineSettings;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.JsonOption;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -32,6 +33,7 @@ import picocli.CommandLine.Parameters;
 })
 final class RestoreCommand implements Callable<Integer> {
     private final Console console;
+    private final Clock clock;
 
     @Mixin
     private ArchiveParameter archive = new ArchiveParameter();
@@ -60,16 +62,17 @@ final class RestoreCommand implements Callable<Integer> {
     @Mixin
     private JsonOption json = new JsonOption();
 
-    RestoreCommand(Console console) {
+    RestoreCommand(Console console, Clock clock) {
         this.console = console;
+        this.clock = clock;
     }
 
     @Override
     public Integer call() throws IOException {
-        Target wanted = target.target(console);
+        Target wanted = target.target(console, clock);
         Restorer.Result result;
         try (ProgressDisplay progress = new ProgressDisplay(console)) {
-            Restorer restorer = new Restorer(archive.open(), progress);
+            Restorer restorer = new Restorer(archive.open(), clock, progress);
             result = LargeStack.call(() -> restorer.restore(wanted, this::options, expiring));
         }
         if (json.isSet()) {

@@ -6,6 +6,7 @@ import io.cairn.server.backup.Moments;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.JsonOption;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -26,6 +27,7 @@ import picocli.CommandLine.Option;
 })
 final class ShowCommand implements Callable<Integer> {
     private final Console console;
+    private final Clock clock;
 
     @Mixin
     private ArchiveParameter archive = new ArchiveParameter();
@@ -43,13 +45,15 @@ final class ShowCommand implements Callable<Integer> {
     @Mixin
     private JsonOption json = new JsonOption();
 
-    ShowCommand(Console console) {
+    ShowCommand(Console console, Clock clock) {
         this.console = console;
+        this.clock = clock;
     }
 
     @Override
     public Integer call() throws IOException {
-        LoggedUnits found = LoggedUnits.around(archive.open(), target.target(console), Math.max(1, lines));
+        LoggedUnits found =
+                LoggedUnits.around(archive.open(), target.target(console, clock), Math.max(1, lines), clock);
         found.notes().forEach(console::say);
         if (json.isSet()) {
             console.json(new Report(

@@ -4,6 +4,7 @@ import io.cairn.server.backup.Moments;
 import io.cairn.server.backup.Target;
 import io.cairn.server.backup.TimeParser;
 import io.cairn.server.tool.Console;
+import io.cairn.wal.time.Clock;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -48,7 +49,7 @@ final class TargetOptions {
     private @Nullable Integer timeline;
 
     /** The target. Reports how a time was understood. */
-    Target target(Console console) {
+    Target target(Console console, Clock clock) {
         if (offset != null && (until != null || before != null)) {
             throw new IllegalArgumentException("--offset cannot be combined with --until or --before");
         }
@@ -61,7 +62,7 @@ final class TargetOptions {
         long millis = -1;
         if (until != null) {
             ZoneId zone = ZoneId.systemDefault();
-            millis = TimeParser.parse(until, ZonedDateTime.now(zone));
+            millis = TimeParser.parse(until, clock.wallInstant().atZone(zone));
             ZonedDateTime local = Instant.ofEpochMilli(millis).atZone(zone);
             console.say("--until '" + until + "' is " + Moments.text(millis)
                     + (local.getOffset().equals(ZoneOffset.UTC)

@@ -12,6 +12,7 @@ import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.FreePort;
 import io.cairn.snapshot.peer.RespClient;
+import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -195,6 +196,29 @@ final class RightDataIT {
         assertSays(ToolRun.of("verify", archive), "which is not part of the archive");
         assertTrue(ToolRun.succeed("prune", archive, "--keep", 1).startsWith("1 bases deleted"));
         assertTrue(stray.stream().allMatch(Files::exists));
+        assertEquals("a b", restoredKeys(archive));
+    }
+
+    /** By the wall clock, the second base backup is not due yet, and is older than the first. */
+    @Test
+    void aWallClockThatIsSetBackNeitherDelaysNorReordersBaseBackups() throws IOException {
+        TestClock clock = TestClock.running();
+        try (RunningServer server = RunningServer.start(
+                        clock, "--archive-dir", archive.toString(), "--backup-interval", "3600", "--backup-keep", "1");
+                RespClient client = new RespClient(server.port())) {
+            awaitArchived(client);
+            client.succeed("SET", "a", "1");
+            clock.stepWall(-3_700_000);
+            clock.advance(3_600_000);
+            Await.await("a second base backup", () -> {
+                try (Stream<Path> bases = Files.list(archive.resolve("bases"))) {
+                    return bases.count() == 2;
+                }
+            });
+            client.succeed("SET", "b", "2");
+            awaitArchived(client);
+        }
+        ToolRun.succeed("prune", archive, "--keep", 1);
         assertEquals("a b", restoredKeys(archive));
     }
 
