@@ -171,6 +171,7 @@ final class Expirer {
             from = SystemRows.EMPTY;
         }
         if (Arrays.compareUnsigned(from, end) >= 0) {
+            isAllLookedUp = true; // also ends a pass that began before the wall clock was set back
             return;
         }
         int seen = 0;
@@ -239,6 +240,9 @@ final class Expirer {
                 return;
             }
             keysLeft.decrementAndGet();
+            if (entry.atMillis() > deleting.nowMillis()) {
+                continue; // the wall clock was set back, and a later pass finds the key again
+            }
             int db = state.database(entry.namespace(), entry.key());
             if (db >= 0 && !deleting.tryLock(db, entry.key())) {
                 continue;

@@ -23,13 +23,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ExpirerTest {
     private final AtomicLong clock = new AtomicLong(1_000_000);
+    private final TestClock engineClock = TestClock.following(clock::get);
     private final SimpleCommands commands = new SimpleCommands();
 
     @TempDir
     private Path directory;
 
     private Engine open(boolean memory) throws IOException {
-        EngineOptions options = EngineOptions.defaults(directory).withClock(TestClock.following(clock::get));
+        EngineOptions options = EngineOptions.defaults(directory).withClock(engineClock);
         return Engine.open(memory ? options.inMemory(false) : options, commands, SnapshotSource.NONE);
     }
 
@@ -106,6 +107,45 @@ class ExpirerTest {
                 // one piece after another
             }
             assertEquals(60_000, expirer.expiredFields());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void continuesWhenWallClockIsSetBackDuringPass(boolean memory) throws IOException {
+        try (Engine engine = open(memory)) {
+            Expirer expirer = new Expirer(engine.context());
+            CommandBatch batch = new CommandBatch(engine.context(), true);
+            AppliedState state = engine.keyspace().state();
+            int sessions = 20_000; // more than one scan of the index returns
+            for (int i = 0; i < sessions; i++) {
+                set(batch, "session" + i, 60_000);
+            }
+            batch.commit();
+            engineClock.stepWall(3_600_000);
+            assertTrue(expirer.runOnce());
+            engineClock.stepWall(-3_600_000);
+            long survivors = state.keys(0);
+            set(batch, "lock", 100);
+            batch.commit();
+            clock.addAndGet(200);
+
+            runUntilIdle(expirer);
+            assertEquals(survivors, state.keys(0));
+            assertEquals(sessions - survivors + 1, expirer.expiredKeys());
+
+            clock.addAndGet(60_000);
+            runUntilIdle(expirer);
+            assertEquals(0, state.keys(0));
+        }
+    }
+
+    /** Runs the current pass to its end, and then another one. */
+    private static void runUntilIdle(Expirer expirer) {
+        for (int pass = 0; pass < 2; pass++) {
+            for (int rounds = 0; expirer.runOnce(); rounds++) {
+                assertTrue(rounds < 1000, "the pass does not end");
+            }
         }
     }
 

@@ -15,6 +15,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import org.junit.jupiter.api.Test;
 
 /**
  * Simulates up to twelve nodes with network partitions, crashes, lost WAL tails, slow or stuck disks, process stalls,
@@ -268,6 +269,25 @@ class ClusterSimulationTest {
         target.start();
         world.run(20_000, () -> {});
         world.requireWell();
+    }
+
+    /** The source may have resumed writes by then. */
+    @Test
+    void rejectsLateSlotHandoverWhenWallClockIsSetBack() {
+        SimulatedWorld world = peaceful(1, 3, 3);
+        SimulatedNode source = world.nodes.get(0);
+        SimulatedNode target = world.nodes.get(1);
+        BitSet slots = new BitSet();
+        slots.set(0, 1_000);
+        assertNull(SimulatedWorld.run(source, operator -> operator.beginHandover(slots, target.id())));
+        long askedMillis = target.nowMillis();
+        long wallMillis = target.clock.wallMillis();
+        world.run(SimulatedNode.TIMEOUT_MILLIS, () -> {});
+        target.clock.stepWall(wallMillis - target.clock.wallMillis());
+        String error = SimulatedWorld.run(target, operator -> operator.takeOver(slots, source.id(), askedMillis));
+        assertTrue(String.valueOf(error).endsWith("The slot handover has timed out"), error);
+        assertEquals(
+                source.id(), Objects.requireNonNull(target.topology().owner(0)).id());
     }
 
     /** Else nobody could tell whether it has them. Once it has failed, the operator decides. */
