@@ -14,7 +14,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
-import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * before they are read; reading then continues at the new start. A full resync or a rollback replaces the WAL; reading
  * then continues where the histories part, or at the start of the new WAL.
  *
+ * <p>The timestamps of records are not ordered, because the wall clock can step. A time range therefore filters the
+ * side file entries of the whole WAL, and only an offset ends the reading.
+ *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class WalFollower implements Closeable {
@@ -35,7 +37,7 @@ public final class WalFollower implements Closeable {
      * @param fromOffset the first offset, {@link #START} or {@link #END}
      * @param toOffset the offset at which to stop, exclusive
      * @param fromMillis the earliest time, or 0
-     * @param toMillis reading stops at the first command after this time
+     * @param toMillis the latest time
      */
     public record Range(long fromOffset, long toOffset, long fromMillis, long toMillis) {
         /** The oldest retained offset. */
@@ -95,29 +97,20 @@ public final class WalFollower implements Closeable {
         WalFollower follower = new WalFollower(data, range, notices, location);
         follower.checkFirstOffset();
         if (range.fromMillis() > 0 && range.fromOffset() == Range.START) {
-            follower.skipOlderSegments();
+            follower.checkFirstTime();
         }
         return follower;
     }
 
-    private void skipOlderSegments() throws IOException {
-        List<Long> bases = wal.extent.segments();
-        long oldestMillis = 0;
-        for (int i = bases.size() - 1; i >= 0; i--) {
-            try (WalCursor records = new WalCursor(wal.directory, WalOptions.defaults(), bases.get(i))) {
-                if (records.next()) {
-                    oldestMillis = records.millis();
-                    if (oldestMillis < range.fromMillis()) {
-                        reopen(wal.location, bases.get(i));
-                        return;
-                    }
-                }
-            } catch (LogTruncatedException e) {
-                break; // reading reports what retention has just deleted
+    private void checkFirstTime() throws IOException {
+        long start = wal.extent.start();
+        try (WalCursor records = new WalCursor(wal.directory, WalOptions.defaults(), start)) {
+            if (start > 0 && records.next() && records.millis() > range.fromMillis()) {
+                notices.accept(
+                        "the WAL does not reach back that far; it starts at " + Instant.ofEpochMilli(records.millis()));
             }
-        }
-        if (wal.extent.start() > 0 && oldestMillis > range.fromMillis()) {
-            notices.accept("the WAL does not reach back that far; it starts at " + Instant.ofEpochMilli(oldestMillis));
+        } catch (LogTruncatedException e) {
+            // Reading reports what retention has just deleted.
         }
     }
 
@@ -221,11 +214,10 @@ public final class WalFollower implements Closeable {
     private boolean nextRecordOfOpenWal() throws IOException {
         WalCursor records = wal.records;
         while (records.end() < range.toOffset() && records.next()) {
-            if (records.end() > from && records.millis() > range.toMillis()) {
-                isFinished = true;
-                return false;
-            }
-            if (records.end() > from && records.millis() >= range.fromMillis()) {
+
+            if (records.end() > from
+                    && records.millis() >= range.fromMillis()
+                    && records.millis() <= range.toMillis()) {
                 if (!records.verify()) {
                     return false;
                 }

@@ -21,7 +21,9 @@ import java.util.BitSet;
 public final class SlotControlRecord {
     private static final byte[] PING = "PING".getBytes(StandardCharsets.US_ASCII);
     private static final String LOST = "cairn:lost-slots ";
-    private static final String DROPPED = "cairn:dropped-slots ";
+
+    /** The start of the message that drops the keys of slots without naming them. */
+    public static final String DROPPED = "cairn:dropped-slots ";
 
     private SlotControlRecord() {}
 

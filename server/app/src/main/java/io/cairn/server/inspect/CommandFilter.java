@@ -1,16 +1,18 @@
 package io.cairn.server.inspect;
 
 import io.cairn.engine.inspect.LoggedCommand;
+import io.cairn.engine.keyspace.SlotControlRecord;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Glob;
 import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.Numbers;
+import io.cairn.server.command.OtherKeys;
 import io.cairn.server.command.functions.FunctionEngine;
 import io.cairn.server.pubsub.Broker;
 import io.cairn.server.replay.ReplicatedCommands;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -27,7 +29,10 @@ final class CommandFilter {
     static final long ANY_DB = -1;
 
     private static final Set<String> FRAMING = Set.of("SELECT", "PING", "REPLCONF", "MULTI", "EXEC");
-    private static final byte[] RECORD_PREFIX = "cairn:".getBytes(StandardCharsets.US_ASCII);
+
+    /** Marks a PING that records a change of cluster slots or a replica check, and not just the committed offset. */
+    private static final String RECORD_PREFIX = "cairn:";
+
     private static final Set<String> ALL_DATABASES = Set.of("FLUSHALL", "SWAPDB");
 
     /** Key counts and keywords are short and come early, so this much of a command determines its key positions. */
@@ -70,25 +75,62 @@ final class CommandFilter {
         if (ALL_DATABASES.contains(name)) {
             return true;
         }
-        if (db != ANY_DB && command.db() != db) {
+        boolean isInDatabase = db == ANY_DB || command.db() == db;
+        return isInDatabase && (patterns.isEmpty() || removesUnnamedKeys(command) || hasMatchingKey(command))
+                || hasMatchingOtherKey(command);
+    }
+
+    private static boolean removesUnnamedKeys(LoggedCommand command) throws IOException {
+        return switch (command.name()) {
+            case "FLUSHDB", "TRIMSLOTS" -> true;
+            case "CLUSTER" -> firstArgument(command).equalsIgnoreCase("FLUSHSLOT");
+            case "PING" -> firstArgument(command).startsWith(SlotControlRecord.DROPPED);
+            default -> false;
+        };
+    }
+
+    /** Checks the keys that no key specification describes: the destinations of MOVE, COPY and SORT. */
+    private boolean hasMatchingOtherKey(LoggedCommand command) throws IOException {
+        CommandTable.Entry entry = table.find(command.name().getBytes(StandardCharsets.ISO_8859_1));
+        OtherKeys others = entry == null ? null : entry.command().otherKeys();
+        if (others == null) {
             return false;
         }
-        return patterns.isEmpty() || name.equals("FLUSHDB") || hasMatchingKey(command);
+        if (command.count() > HEAD_ARGUMENTS) {
+            return true; // too long to examine, and a false match is better than an omission
+        }
+        byte[][] args = new byte[command.count()][];
+        long bytes = 0;
+        command.rewind();
+        for (int i = 0; command.nextArgument(); i++) {
+            bytes += command.remaining();
+            if (bytes > MAX_KEY_BYTES) {
+                return true;
+            }
+            args[i] = command.read(MAX_KEY_BYTES);
+        }
+        List<byte[]> keys = new ArrayList<>();
+        others.collect(command.db(), args, (key, keyDb) -> {
+            if (db == ANY_DB || keyDb == db) {
+                keys.add(key);
+            }
+        });
+        return keys.stream().anyMatch(key -> patterns.isEmpty() || matches(key));
     }
 
     private static boolean isNoise(LoggedCommand command) throws IOException {
         return switch (command.name()) {
             case "SELECT", "REPLCONF" -> true;
-            case "PING" -> !isRecord(command);
+            case "PING" -> !firstArgument(command).startsWith(RECORD_PREFIX);
             default -> false;
         };
     }
 
-    /** Whether a PING records a change of cluster slots or a replica check, and not just the committed offset. */
-    private static boolean isRecord(LoggedCommand ping) throws IOException {
-        ping.rewind();
-        ping.nextArgument(); // the name
-        return ping.nextArgument() && Arrays.equals(ping.read(RECORD_PREFIX.length), RECORD_PREFIX);
+    /** The start of the argument after the name, or an empty string. */
+    private static String firstArgument(LoggedCommand command) throws IOException {
+        command.rewind();
+        command.nextArgument(); // the name
+        return command.nextArgument() ? new String(command.read(HEAD_ARGUMENT_BYTES), StandardCharsets.ISO_8859_1) : "";
     }
 
     private boolean hasMatchingKey(LoggedCommand command) throws IOException {

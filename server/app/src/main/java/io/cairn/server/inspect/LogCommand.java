@@ -55,14 +55,15 @@ public final class LogCommand implements Callable<Integer> {
             names = "--since",
             paramLabel = "TIME",
             converter = Time.class,
-            description = "Start at this time, such as 14:03, '10 minutes ago' or '2026-12-19 14:03:22 UTC'")
+            description =
+                    "Only commands at or after this time, such as 14:03, '10 minutes ago' or '2026-12-19 14:03:22 UTC'")
     private long since;
 
     @Option(
             names = "--until",
             paramLabel = "TIME",
             converter = Time.class,
-            description = "Stop after this time. Write a time that is still to come as 'today 15:00'")
+            description = "Only commands up to this time. Write a time that is still to come as 'today 15:00'")
     private long until = Long.MAX_VALUE;
 
     @Option(
@@ -82,8 +83,8 @@ public final class LogCommand implements Callable<Integer> {
     @Option(
             names = "--key",
             paramLabel = "PATTERN",
-            description = "Only commands with a key that matches this glob pattern, and FLUSHALL, FLUSHDB and SWAPDB;"
-                    + " may be repeated")
+            description = "Only commands with a key that matches this glob pattern, and those that remove or swap whole"
+                    + " databases or slots; may be repeated")
     private List<String> keys = new ArrayList<>();
 
     @Option(
@@ -97,7 +98,7 @@ public final class LogCommand implements Callable<Integer> {
             names = "--db",
             paramLabel = "N",
             converter = NonNegative.class,
-            description = "Only commands in this database, and FLUSHALL and SWAPDB")
+            description = "Only commands that run in this database or write to it, such as MOVE and FLUSHALL")
     private long db = CommandFilter.ANY_DB;
 
     @Option(

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.inspect.LoggedCommand;
 import io.cairn.engine.inspect.WalFollower;
+import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.server.cli.Cairn;
 import io.cairn.server.support.CommandRun;
 import io.cairn.server.support.JavaCommand;
@@ -13,6 +14,7 @@ import io.cairn.server.support.RunningServer;
 import io.cairn.server.tool.Console;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.RespClient;
+import io.cairn.wal.simulation.TestClock;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -118,6 +120,76 @@ class LogIT {
                     2,
                     CommandRun.of("log", data, "--from-offset", 9, "--to-offset", 8)
                             .status());
+        }
+    }
+
+    @Test
+    void findsWritesInTimeRangeWhateverTheClockDid() throws IOException {
+        TestClock clock = TestClock.running();
+        try (RunningServer server = RunningServer.start(clock, "--wal-segment-bytes", "1mb");
+                RespClient client = new RespClient(server.port())) {
+            long now = clock.wallMillis();
+            long hour = 3_600_000;
+            List<String> expected = new ArrayList<>();
+            for (long step : new long[] {24 * hour, -48 * hour, -24 * hour, 0}) {
+                client.succeed("SET", "inside", step);
+                expected.add("db0 SET \"inside\" \"" + step + "\"");
+                clock.stepWall(step);
+                for (int i = 0; step != 0 && i < 3; i++) { // each step spans a segment
+                    client.succeed("SET", "outside", new byte[600_000]);
+                }
+                clock.stepWall(-step);
+            }
+            assertEquals(expected, commands(server.directory(), "--since", now - hour, "--until", now + hour));
+            clock.stepWall(-24 * hour);
+            for (int i = 0; i < 3; i++) {
+                client.succeed("SET", "outside", new byte[600_000]);
+            }
+            assertEquals(expected, commands(server.directory(), "--since", now - hour, "--key", "inside"));
+        }
+    }
+
+    @Test
+    void findsWritesToOtherDatabasesAndDestinations() throws IOException {
+        try (RunningServer server = RunningServer.start();
+                RespClient client = new RespClient(server.port())) {
+            Path data = server.directory();
+            client.succeed("RPUSH", "list", 2, 1);
+            client.succeed("COPY", "list", "copy", "DB", 5);
+            client.succeed("SORT", "list", "STORE", "sorted");
+            client.succeed("MOVE", "list", 6);
+            client.succeed("EVAL", "redis.call('SELECT', 7) return redis.call('SET', 'scripted', 1)", 0);
+            String copy = "db0 COPY \"list\" \"copy\" \"DB\" \"5\"";
+            String move = "db0 MOVE \"list\" \"6\"";
+            assertEquals(List.of(copy), commands(data, "--db", 5));
+            assertEquals(List.of(copy), commands(data, "--db", 5, "--key", "copy"));
+            assertEquals(List.of(), commands(data, "--db", 5, "--key", "list"));
+            assertEquals(List.of(move), commands(data, "--db", 6));
+            assertEquals(List.of(move), commands(data, "--db", 6, "--key", "l*"));
+            assertEquals(List.of("db7 SET \"scripted\" \"1\""), commands(data, "--db", 7));
+            assertEquals(List.of(), commands(data, "--db", 8));
+            assertEquals(List.of("db0 SORT \"list\" \"STORE\" \"sorted\""), commands(data, "--key", "sorted"));
+        }
+    }
+
+    @Test
+    void printsRemovalOfSlotsForEveryKey() throws IOException {
+        Path data = path.resolve("data");
+        try (RunningServer server = RunningServer.start("--dir", data.toString())) {
+            CommandBatch batch = new CommandBatch(server.context(), true);
+            batch.begin();
+            for (String command : List.of("TRIMSLOTS RANGES 1 0 9", "CLUSTER FLUSHSLOT 7", "CLUSTER SYNCSLOTS ACK")) {
+                batch.effect(
+                        0,
+                        Stream.of(command.split(" "))
+                                .map(word -> word.getBytes(StandardCharsets.US_ASCII))
+                                .toArray(byte[][]::new));
+                batch.endUnit();
+            }
+            batch.commit();
+            assertEquals(
+                    List.of("db0 TRIMSLOTS \"RANGES\" \"1\" \"0\" \"9\"", "db0 CLUSTER \"FLUSHSLOT\" \"7\""),
+                    commands(data, "--key", "any"));
         }
     }
 
