@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.Step;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
@@ -35,6 +36,7 @@ public final class Collector {
     private static final int ROWS_SINGLY = 512;
     private static final long BYTES_SINGLY = 8 << 20;
     private static final int KEYS_PER_BATCH = 1024;
+    private static final long KEY_BYTES_PER_BATCH = LargeRows.THRESHOLD_BYTES;
     private static final long BYTES_RECLAIMED = 128 << 20;
 
     private record Key(byte[] metaKey, byte[] row) {}
@@ -77,9 +79,10 @@ public final class Collector {
         List<byte[]> versions = marks(keyspace, SystemRows.TRASHED_VERSION, MARKS_PER_RUN);
         versions.removeIf(mark -> !keyspace.isGarbage(version(mark)));
         marksFound = versions.size();
+        int done = 0;
         if (!versions.isEmpty()) {
-            collectVersions(keyspace, versions);
-            collections.add(versions.size());
+            done = collectVersions(keyspace, versions);
+            collections.add(done);
         } else {
             reclaimCollected();
         }
@@ -87,7 +90,7 @@ public final class Collector {
         if (!namespaces.isEmpty() && !collectSmall(keyspace, namespaces)) {
             collectNamespace(keyspace, namespaces.get(0));
         }
-        boolean isMore = versions.size() == MARKS_PER_RUN || !namespaces.isEmpty();
+        boolean isMore = versions.size() == MARKS_PER_RUN || done < versions.size() || !namespaces.isEmpty();
         marksFound = isMore ? versions.size() + namespaces.size() : 0;
         return isMore;
     }
@@ -108,14 +111,15 @@ public final class Collector {
         return marks;
     }
 
-    private void collectVersions(Keyspace keyspace, List<byte[]> marks) {
+    /** Collects the leading versions that fit in one batch, and returns their number. */
+    private int collectVersions(Keyspace keyspace, List<byte[]> marks) {
         context.steps().at(Step.BEFORE_COLLECT);
-        long[] bytes = new long[marks.size()];
+        List<Long> bytes = new ArrayList<>();
         keyspace.maintain(batch -> {
             List<RowRange> large = new ArrayList<>();
-            for (int i = 0; i < bytes.length; i++) {
+            for (int i = 0; i < marks.size() && !batch.isFull(); i++) {
                 long version = version(marks.get(i));
-                bytes[i] = deleteVersion(keyspace.store(), Family.ROWS, version, batch, large);
+                bytes.add(deleteVersion(keyspace.store(), Family.ROWS, version, batch, large));
                 deleteVersion(keyspace.store(), Family.SCORES, version, batch, large);
                 batch.ends(version);
                 batch.delete(Family.SYSTEM, marks.get(i));
@@ -125,14 +129,15 @@ public final class Collector {
             }
         });
         reclaim(keyspace.store(), marks, bytes);
+        return bytes.size();
     }
 
     /**
      * Reclaims disk space immediately where much was deleted. Consecutive versions are reclaimed together because their
      * rows share SST files, and infrequently because each call flushes the memtable.
      */
-    private void reclaim(RowStore store, List<byte[]> marks, long[] bytes) {
-        for (int i = 0; i < bytes.length; i++) {
+    private void reclaim(RowStore store, List<byte[]> marks, List<Long> bytes) {
+        for (int i = 0; i < bytes.size(); i++) {
             long version = version(marks.get(i));
             if (store != collected || version != end || collectedBytes >= BYTES_RECLAIMED) {
                 reclaimCollected();
@@ -140,9 +145,9 @@ public final class Collector {
                 first = version;
             }
             end = version + 1;
-            collectedBytes += bytes[i];
+            collectedBytes += bytes.get(i);
         }
-        if (bytes.length < MARKS_PER_RUN) {
+        if (bytes.size() == marks.size() && marks.size() < MARKS_PER_RUN) {
             reclaimCollected();
         }
     }
@@ -172,16 +177,22 @@ public final class Collector {
         byte[] to = SystemRows.versionStart(version + 1);
         List<byte[]> rows = new ArrayList<>();
         long bytes = 0;
+        long keyBytes = 0;
+        boolean isLarge = false;
         try (RowCursor cursor = store.cursor(family, from, to, ReadOptions.DISK)) {
-            // Visiting a row reads it, so the scan is also limited by bytes for versions with a few large rows.
-            for (cursor.seekToFirst();
-                    cursor.valid() && rows.size() < ROWS_SINGLY && bytes < BYTES_SINGLY;
-                    cursor.next()) {
-                rows.add(cursor.key());
+            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
+                byte[] key = cursor.key();
+                rows.add(key);
+                keyBytes += key.length;
+                // Visiting a row reads it, so the scan is also limited by bytes for versions with a few large rows.
                 bytes += cursor.valueBytes();
+                isLarge = rows.size() == ROWS_SINGLY || bytes >= BYTES_SINGLY || keyBytes > KEY_BYTES_PER_BATCH;
+                if (isLarge) {
+                    break;
+                }
             }
         }
-        if (rows.size() == ROWS_SINGLY || bytes >= BYTES_SINGLY) {
+        if (isLarge) {
             large.add(new RowRange(family, from, to));
         } else {
             rows.forEach(row -> batch.delete(family, row));
@@ -196,12 +207,14 @@ public final class Collector {
     private static boolean collectSmall(Keyspace keyspace, List<byte[]> marks) {
         List<byte[]> collected = new ArrayList<>();
         List<Key> keys = new ArrayList<>();
+        long bytesLeft = KEY_BYTES_PER_BATCH;
         for (byte[] mark : marks) {
-            List<Key> few = few(keyspace, ByteBuffer.wrap(mark).getInt(1), KEYS_PER_BATCH - keys.size());
+            List<Key> few = few(keyspace, ByteBuffer.wrap(mark).getInt(1), KEYS_PER_BATCH - keys.size(), bytesLeft);
             if (few == null) {
                 break;
             }
             keys.addAll(few);
+            bytesLeft -= few.stream().mapToLong(key -> key.metaKey().length).sum();
             collected.add(mark);
         }
         if (collected.isEmpty()) {
@@ -222,17 +235,20 @@ public final class Collector {
         return true;
     }
 
-    /** Returns the meta rows of a namespace, or null if there are more than {@code max}. */
-    private static @Nullable List<Key> few(Keyspace keyspace, int namespace, int max) {
+    /** Returns the meta rows of a namespace, or null if they are too many or their keys too long. */
+    private static @Nullable List<Key> few(Keyspace keyspace, int namespace, int max, long maxKeyBytes) {
+        long keyBytes = 0;
         List<Key> rows = new ArrayList<>();
         byte[] from = SystemRows.namespaceStart(namespace);
         byte[] to = SystemRows.namespaceStart(namespace + 1);
         try (RowCursor cursor = keyspace.store().cursor(Family.META, from, to, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                if (rows.size() == max) {
+                byte[] key = cursor.key();
+                keyBytes += key.length;
+                if (rows.size() == max || keyBytes > maxKeyBytes) {
                     return null;
                 }
-                rows.add(new Key(cursor.key(), cursor.value()));
+                rows.add(new Key(key, cursor.value()));
             }
         }
         return rows;
@@ -270,7 +286,7 @@ public final class Collector {
 
     private static void collectKeys(RowCursor cursor, byte[] mark, RowBatch batch) {
         byte[] resumeKey = SystemRows.EMPTY;
-        for (int seen = 0; cursor.valid() && seen < KEYS_PER_BATCH; seen++, cursor.next()) {
+        for (int seen = 0; cursor.valid() && seen < KEYS_PER_BATCH && !batch.isFull(); seen++, cursor.next()) {
             collectKey(cursor.key(), cursor.value(), batch);
             resumeKey = Arrays.copyOf(cursor.key(), cursor.key().length + 1);
         }

@@ -8,6 +8,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyUsage;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.wal.time.Stopwatch;
 import java.nio.ByteBuffer;
@@ -162,7 +163,11 @@ public final class Evictor {
         long wanted = excessBytes();
         long deadline = Stopwatch.nanos() + SLICE_NANOS;
         int keys = 0;
-        for (int misses = 0; wanted > 0 && keys < KEYS_MAX && misses < MISSES_MAX; ) {
+        for (int misses = 0;
+                wanted > 0
+                        && keys < KEYS_MAX
+                        && misses < MISSES_MAX
+                        && !batch.wants().isFull(); ) {
             List<Candidate> candidates = candidates(batch, now, usage);
             long freed = 0;
             for (int i = 0; i < candidates.size() && wanted > freed; i++) {
@@ -295,11 +300,15 @@ public final class Evictor {
     private List<Candidate> expiring(CommandBatch batch, byte[] from, int max) {
         List<Candidate> found = new ArrayList<>();
         AppliedState state = context.keyspace().state();
+        long bytes = 0;
         try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, from, null)) {
-            for (cursor.seekToFirst(); cursor.valid() && found.size() < max; cursor.next()) {
+            for (cursor.seekToFirst();
+                    cursor.valid() && found.size() < max && bytes < LargeRows.THRESHOLD_BYTES;
+                    cursor.next()) {
                 Candidate candidate = candidate(state, cursor.key());
                 if (candidate != null && !batch.isGone(candidate.db(), candidate.key())) {
                     found.add(candidate);
+                    bytes += candidate.key().length;
                 }
             }
         }

@@ -24,6 +24,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,9 @@ final class Expirer {
     /** Limits the queued entries to about a thirtieth of the heap. */
     private static final int MAX_LOOKUPS =
             (int) Math.min(1 << 18, Runtime.getRuntime().maxMemory() >> 12);
+
+    /** Limits the names of the queued entries, each of which can be as long as thousands of ordinary ones. */
+    private static final long MAX_NAME_BYTES = 64L * MAX_LOOKUPS;
 
     private static final long NO_VERSION = -1;
     private static final int KEYS_PER_TURN = 256;
@@ -73,6 +77,7 @@ final class Expirer {
 
     private final Queue<ExpiredKey> keys = new ConcurrentLinkedQueue<>();
     private final AtomicInteger keysLeft = new AtomicInteger();
+    private final AtomicLong nameBytes = new AtomicLong(); // of the entries in keys, found and hashes
     private volatile boolean behind;
     private volatile long nextMillis;
     private final LongAdder expiredKeys = new LongAdder();
@@ -135,11 +140,13 @@ final class Expirer {
         nextMillis = 0;
         long now = context.clock().wallMillis();
         try {
-            if (keysLeft.get() <= MAX_LOOKUPS / 2 && hashes.size() <= LOOKUPS_PER_ITERATION) {
+            if (keysLeft.get() <= MAX_LOOKUPS / 2
+                    && hashes.size() <= LOOKUPS_PER_ITERATION
+                    && nameBytes.get() <= MAX_NAME_BYTES / 2) {
                 batch.begin(now);
                 lookUp(now);
                 batch.commit();
-                if (isAllLookedUp || found.size() >= MAX_LOOKUPS / 2) {
+                if (isAllLookedUp || found.size() >= MAX_LOOKUPS / 2 || nameBytes.get() > MAX_NAME_BYTES / 2) {
                     enqueueFound();
                 }
             }
@@ -178,7 +185,7 @@ final class Expirer {
         try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, from, end)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] row = cursor.key();
-                if (seen++ == LOOKUPS_PER_ITERATION) {
+                if (seen++ == LOOKUPS_PER_ITERATION || nameBytes.get() > MAX_NAME_BYTES) {
                     from = row;
                     isAllLookedUp = false;
                     return;
@@ -211,6 +218,7 @@ final class Expirer {
         boolean ofFields = (namespace & SystemRows.OF_FIELDS) != 0;
         ExpiredKey due = new ExpiredKey(atMillis, namespace & ~SystemRows.OF_FIELDS, ofFields, key);
         (ofFields ? hashes : found).add(due);
+        nameBytes.addAndGet(key.length);
     }
 
     /** Queues the keys found so far for deletion. */
@@ -234,12 +242,13 @@ final class Expirer {
     /** Deletes up to {@code max} queued keys. Outdated index entries are added to {@code stale} if it is not null. */
     private void deleteKeys(CommandBatch deleting, int max, @Nullable List<ExpiredKey> stale) {
         AppliedState state = context.keyspace().state();
-        for (int i = 0; i < max; i++) {
+        for (int i = 0; i < max && !deleting.wants().isFull(); i++) {
             ExpiredKey entry = keys.poll();
             if (entry == null) {
                 return;
             }
             keysLeft.decrementAndGet();
+            nameBytes.addAndGet(-entry.key().length);
             if (entry.atMillis() > deleting.nowMillis()) {
                 continue; // the wall clock was set back, and a later pass finds the key again
             }
@@ -259,6 +268,7 @@ final class Expirer {
                 }
             } catch (WouldBlockException e) {
                 keysLeft.incrementAndGet();
+                nameBytes.addAndGet(entry.key().length);
                 keys.add(entry); // leave it to the janitor thread, which may read from disk
                 return;
             }
@@ -272,7 +282,11 @@ final class Expirer {
         long startNanos = Stopwatch.nanos();
         AppliedState state = context.keyspace().state();
         for (int i = 0; i < KEYS_PER_TURN && fieldsLeft > 0 && !hashes.isEmpty(); i++) {
+            if (i > 0 && batch.wants().isFull()) {
+                break;
+            }
             ExpiredKey entry = hashes.remove();
+            nameBytes.addAndGet(-entry.key().length);
             int db = state.database(entry.namespace(), entry.key());
             if (db >= 0 && !batch.tryLock(db, entry.key())) {
                 continue;
@@ -289,7 +303,7 @@ final class Expirer {
         }
         if (fieldsLeft <= 0) {
             adapt(Stopwatch.nanos() - startNanos);
-        } else {
+        } else if (!batch.wants().isFull()) {
             version = NO_VERSION;
         }
     }
@@ -298,6 +312,7 @@ final class Expirer {
     private void requeue(ExpiredKey entry, byte @Nullable [] left, long now) {
         if (left != null && hasExpiredFields(left, now)) {
             hashes.addFirst(new ExpiredKey(MetaRow.fieldsExpireAtMillis(left), entry.namespace(), true, entry.key()));
+            nameBytes.addAndGet(entry.key().length);
         }
     }
 
@@ -321,7 +336,9 @@ final class Expirer {
         version = inRows ? MetaRow.version(row) : NO_VERSION;
         List<byte[]> effect = new ArrayList<>(List.of(HDEL, key.key()));
         effect.addAll(removed);
-        batch.effect(key.db(), effect.toArray(new byte[0][]));
+        byte[][] command = effect.toArray(new byte[0][]);
+        batch.wants().countBrought(command);
+        batch.effect(key.db(), command);
         fieldsLeft -= removed.size();
         notifyExpired(key, removed.size());
     }

@@ -98,7 +98,7 @@ final class SlotConversion {
     }
 
     private void copy(RowCursor cursor, int first, int[] counts, int[] expires, RowBatch batch) {
-        for (int i = 0; i < KEYS_PER_BATCH && cursor.valid(); i++, cursor.next()) {
+        for (int i = 0; i < KEYS_PER_BATCH && !batch.isFull() && cursor.valid(); i++, cursor.next()) {
             byte[] metaKey = cursor.key();
             byte[] key = Arrays.copyOfRange(metaKey, Integer.BYTES, metaKey.length);
             byte[] row = cursor.value();
@@ -142,7 +142,7 @@ final class SlotConversion {
             cursor.seekToFirst();
             while (cursor.valid()) {
                 keyspace.maintain(batch -> {
-                    for (int i = 0; i < KEYS_PER_BATCH && cursor.valid(); i++, cursor.next()) {
+                    for (int i = 0; i < KEYS_PER_BATCH && !batch.isFull() && cursor.valid(); i++, cursor.next()) {
                         Collector.deleteExpiries(cursor.key(), cursor.value(), batch);
                     }
                 });

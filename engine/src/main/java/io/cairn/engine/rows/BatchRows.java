@@ -153,6 +153,11 @@ public final class BatchRows implements RowBatch {
     }
 
     @Override
+    public boolean isFull() {
+        return bytes > 2L * LargeRows.THRESHOLD_BYTES;
+    }
+
+    @Override
     public int size() {
         int size = 0;
         for (RowChanges each : changes) {

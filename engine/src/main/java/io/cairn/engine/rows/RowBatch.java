@@ -56,6 +56,11 @@ public interface RowBatch {
     /** The number of changes. */
     int size();
 
+    /** Whether the batch holds so much heap that background work should write it before adding more. */
+    default boolean isFull() {
+        return false;
+    }
+
     /** Discards all changes. */
     void clear();
 }

@@ -3,6 +3,7 @@ package io.cairn.engine.types.element;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
 import java.lang.invoke.MethodHandles;
@@ -166,15 +167,20 @@ public final class FieldTimes {
      */
     public record ExpiredFields(List<ExpiredField> fields, byte @Nullable [] next) {}
 
-    /** Returns up to {@code max} expired fields. */
+    /** Returns up to {@code max} expired fields, and fewer if their names are long. */
     public static ExpiredFields due(CommandBatch batch, long version, long nowMillis, int max) {
         List<ExpiredField> fields = new ArrayList<>();
+        long bytes = 0;
         try (RowCursor cursor = batch.rows().cursor(Family.SCORES, timesStart(version), ElementRows.end(version))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
-                if (fields.size() == max || timeOf(key) > nowMillis || isStub(key) && !fields.isEmpty()) {
+                if (fields.size() == max
+                        || bytes > LargeRows.THRESHOLD_BYTES
+                        || timeOf(key) > nowMillis
+                        || isStub(key) && !fields.isEmpty()) {
                     return new ExpiredFields(fields, key);
                 }
+                bytes += key.length;
                 fields.add(new ExpiredField(
                         key, isStub(key) ? ByteBuffer.wrap(cursor.value()).getInt() : hashOf(key)));
             }
