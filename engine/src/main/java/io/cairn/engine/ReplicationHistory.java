@@ -135,6 +135,9 @@ final class ReplicationHistory {
             }
             return true;
         } catch (UnitFailedException e) {
+            if (e.isTooLarge()) { // the writes may have been acknowledged, and a larger heap recovers them
+                throw new StorageException("MISCONF the WAL cannot be applied to its end: " + e.getMessage(), e);
+            }
             LOG.warn(
                     "truncating the WAL at a command that cannot be applied offset={} command={} reason=\"{}\" discarded_bytes={}",
                     e.position(),

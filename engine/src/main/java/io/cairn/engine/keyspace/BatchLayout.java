@@ -11,10 +11,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
-final class BatchLayout implements UndoLog.Layout {
+final class BatchLayout implements UndoLog.Target {
     private @Nullable PendingLayout pending;
     private byte[] slotKey = SystemRows.EMPTY;
     private int slotOfKey;
+    private int undoPosition;
 
     boolean isChanged() {
         return pending != null;
@@ -80,14 +81,29 @@ final class BatchLayout implements UndoLog.Layout {
         }
         PendingLayout before = pending;
         PendingLayout changed = before == null ? new PendingLayout(state) : new PendingLayout(before);
-        undo.layout(this, before);
+        undo.save(this, 0, before);
         pending = changed;
         return changed;
     }
 
     @Override
-    public void restore(@Nullable PendingLayout before) {
-        pending = before;
+    public int undoPosition(int index) {
+        return undoPosition;
+    }
+
+    @Override
+    public void undoPosition(int index, int position) {
+        undoPosition = position;
+    }
+
+    @Override
+    public void restore(int index, @Nullable Object before) {
+        pending = (PendingLayout) before;
+    }
+
+    @Override
+    public long countedBytes(int index, @Nullable Object value) {
+        return 0;
     }
 
     /** Returns the namespaces that no longer belong to any database. */

@@ -25,6 +25,9 @@ public final class BatchNeeds {
     /** The additional heap overhead of a changed key, which usually includes a command to log. */
     private static final int KEY_BYTES = 255;
 
+    /** The heap overhead of an in-place edit: the edit and its undo record. */
+    private static final int EDIT_BYTES = 40;
+
     /** A large row is on the heap twice: as it was read, and as the part that the command extracts. */
     private static final int ROW_COPIES = 2;
 
@@ -42,6 +45,7 @@ public final class BatchNeeds {
     private long loadedBytes; // the part of changedBytes that a rollback does not release
     private long coveredBytes = Long.MAX_VALUE; // changedBytes may grow to this before more is requested
     private long sharedBytes; // taken from the shared heap
+    private boolean isLimited; // coveredBytes cannot be raised
 
     BatchNeeds(CommandBatch batch) {
         this.batch = batch;
@@ -52,7 +56,14 @@ public final class BatchNeeds {
         coveredBytes = changedBytes + SMALL_BYTES;
     }
 
+    /** Makes a replayed unit fail with {@link BatchTooLargeException} if it holds more than this much heap. */
+    public void limitUnit(long maxBytes) {
+        coveredBytes = changedBytes + maxBytes;
+        isLimited = true;
+    }
+
     void endUnit() {
+        isLimited = false;
         coveredBytes = Long.MAX_VALUE;
         rowsLeft = Integer.MAX_VALUE;
     }
@@ -68,12 +79,33 @@ public final class BatchNeeds {
     /** Counts an element row that is set or deleted, both as a visited row and as a change. */
     void countRowChange(byte[] key, byte[] row) {
         countRow();
-        countChange(key.length + row.length);
+        count(rowChangeBytes(key, row));
+    }
+
+    static long rowChangeBytes(byte[] key, byte[] row) {
+        return changeBytes(key.length + (long) row.length);
+    }
+
+    /** Counts an in-place edit of a row. */
+    void countEdit() {
+        count(EDIT_BYTES);
     }
 
     /** Counts a key that is set or deleted. */
     void countKeyChange(byte[] key, byte @Nullable [] row) {
-        countChange(KEY_BYTES + key.length + (row == null ? 0 : row.length));
+        count(keyChangeBytes(key, row));
+    }
+
+    static long keyChangeBytes(byte[] key, byte @Nullable [] row) {
+        return changeBytes(KEY_BYTES + key.length + (row == null ? 0L : row.length));
+    }
+
+    /**
+     * Stops counting the earlier changes that a nested command has superseded. The command itself is retained until it
+     * is logged, so its overhead remains counted.
+     */
+    void countSuperseded(long bytes) {
+        count(-Math.max(0, bytes - KEY_BYTES));
     }
 
     /** Counts the stored row of a key that is loaded for writing. The batch keeps it even after a rollback. */
@@ -83,7 +115,7 @@ public final class BatchNeeds {
     }
 
     /**
-     * Counts the arguments of a script's command, which are retained until the commit. A client's arguments have
+     * Counts the arguments of a command that a script or the server has built, which are retained until the commit. A client's arguments have
      * already been reserved by its connection.
      */
     public void countBrought(byte[][] args) {
@@ -94,12 +126,9 @@ public final class BatchNeeds {
         count(bytes);
     }
 
-    /**
-     * Counts heap that is held until the commit. A large value has already been reserved by the command that supplies
-     * it.
-     */
-    private void countChange(long bytes) {
-        count(CHANGE_BYTES + Math.min(bytes, SMALL_BYTES));
+    /** A large value counts only in part, because the command that supplies it has already reserved it. */
+    private static long changeBytes(long bytes) {
+        return CHANGE_BYTES + Math.min(bytes, SMALL_BYTES);
     }
 
     /**
@@ -117,15 +146,17 @@ public final class BatchNeeds {
      * server's own background work opens no unit and therefore reserves nothing.
      *
      * @throws WouldBlockException if not enough is free now, or on an event loop; the command must be aborted
-     * @throws StorageException if the amount exceeds the total budget
+     * @throws BatchTooLargeException if the amount exceeds the total budget
      */
     private void requireHeapForChanges() {
+        if (isLimited) {
+            throw new BatchTooLargeException(coveredBytes);
+        }
         boolean force = batch.mode().isStreaming(); // a replayed command has already succeeded and cannot be refused
         long needed = heapBytes + changedBytes;
         long max = maxHeapBytes();
         if (needed > max && !force) {
-            throw new StorageException("ERR write batch too large: the heap limit is " + (max >> 20)
-                    + " MB of changes. Split it into smaller steps");
+            throw new BatchTooLargeException(max);
         }
         if (!batch.mayWaitForDisk()) {
             throw WouldBlockException.INSTANCE;
@@ -143,6 +174,11 @@ public final class BatchNeeds {
     /** Returns whether the batch has changed so much that it should commit before the next command. */
     public boolean isFull() {
         return changedBytes > SMALL_BYTES;
+    }
+
+    /** Returns the estimated heap that the batch holds until it ends. */
+    public long uncommittedBytes() {
+        return changedBytes;
     }
 
     /** The heap that a rollback can release. */

@@ -36,6 +36,8 @@ public final class CommandBatch {
     public record Mark(
             long cycle,
             int undo,
+            int enclosingUndo,
+            int keyChanges,
             BatchEffects.Mark log,
             int allocated,
             long eventCount,
@@ -51,6 +53,7 @@ public final class CommandBatch {
     private final RowOverlays rows = new RowOverlays();
     private final BatchEffects log;
     private final UndoLog undo = new UndoLog();
+    private final ModifiedKeys modified = new ModifiedKeys();
     final DroppedVersions trash = new DroppedVersions();
     private final Outcomes outcomes = new Outcomes();
     private final BatchLayout layout = new BatchLayout();
@@ -122,7 +125,7 @@ public final class CommandBatch {
             return context.keyspace().state().offset();
         }
         Keyspace current = current();
-        dependencies.endUnit(!undo.isEmpty()); // a command may commit before it ends
+        dependencies.endUnit(isUnitChanged()); // a command may commit before it ends
         long offset;
         try {
             if (isDirty()) {
@@ -242,6 +245,10 @@ public final class CommandBatch {
                 || (access.isExclusive() && current().state().layoutChanged());
     }
 
+    private boolean isUnitChanged() {
+        return !undo.isEmpty() || modified.size() > 0;
+    }
+
     private void clear() {
         cycle++;
         metas.clear();
@@ -249,6 +256,7 @@ public final class CommandBatch {
         rows.clear();
         log.clear();
         undo.clear();
+        modified.clear();
         trash.clear();
         events.rollback(0);
         layout.clear();
@@ -542,13 +550,14 @@ public final class CommandBatch {
      */
     public void amend(int db, byte[] key, byte[] row) {
         MetaOverlay.Entry entry = load(db, key);
-        undo.amended(entry);
-        entry.set(row);
+        save(entry, row);
+        modified.amend(entry, row);
     }
 
     /** Marks a key as modified when only its element rows have changed. */
     public void touch(int db, byte[] key) {
-        undo.touch(load(db, key));
+        MetaOverlay.Entry entry = load(db, key);
+        modified.modify(entry, entry.row);
     }
 
     private MetaOverlay.Entry load(int db, byte[] key) {
@@ -577,9 +586,14 @@ public final class CommandBatch {
         if (entry.row == null && row != null) {
             events.notify(Event.NEW, "new", entry.db, entry.key);
         }
-        wants.countKeyChange(entry.key, row);
-        undo.meta(entry);
-        entry.become(row);
+        save(entry, row);
+        modified.modify(entry, row);
+    }
+
+    /** Counts the row that a key is about to get, and records its current one for rollback. */
+    private void save(MetaOverlay.Entry entry, byte @Nullable [] next) {
+        wants.countKeyChange(entry.key, next);
+        wants.count(-undo.save(entry, 0, entry.row));
     }
 
     private byte @Nullable [] lookup(int namespace, byte[] key, int hash, boolean withValue) {
@@ -602,7 +616,7 @@ public final class CommandBatch {
      */
     private void lockForRead(int hash) {
         if (!held.tryTake(hash)) {
-            if (!undo.isEmpty() || log.effects() > 0) {
+            if (isUnitChanged() || log.effects() > 0) {
                 throw new IllegalStateException("a unit in progress must already have locked its keys");
             }
             commit();
@@ -620,11 +634,14 @@ public final class CommandBatch {
 
     // ---- units and effects
 
-    /** Returns a savepoint at the batch's current state. */
+    /** Sets a savepoint at the batch's current state. It is active until it is released or the unit ends. */
     public Mark mark() {
+        int enclosing = undo.savepoint();
         return new Mark(
                 cycle,
-                undo.size(),
+                undo.newSavepoint(),
+                enclosing,
+                modified.size(),
                 log.mark(),
                 trash.allocated(),
                 events.mark(),
@@ -642,13 +659,24 @@ public final class CommandBatch {
 
     /** Undoes everything since the mark, or since the last commit if that is later. Stripes stay held. */
     public void rollback(Mark mark) {
-        Mark to = mark.cycle() == cycle ? mark : new Mark(cycle, 0, BatchEffects.Mark.EMPTY, 0, 0, 0, 0);
+        Mark to = mark.cycle() == cycle ? mark : new Mark(cycle, 0, 0, 0, BatchEffects.Mark.EMPTY, 0, 0, 0, 0);
         rows.forgetReads();
         undo.rollback(to.undo());
+        modified.rollback(to.keyChanges());
         log.rollback(to.log());
         trash.rollback(to.allocated());
         events.rollback(to.eventCount());
         wants.rollback(to.changedBytes(), to.heldBytes());
+    }
+
+    /**
+     * Releases the savepoint of a command within a unit, and all later ones. This frees the intermediate values of rows
+     * that the unit changes repeatedly. Earlier savepoints remain valid.
+     */
+    public void release(Mark mark) {
+        if (mark.cycle() == cycle) {
+            wants.countSuperseded(undo.release(mark.undo(), mark.enclosingUndo()));
+        }
     }
 
     /**
@@ -686,21 +714,22 @@ public final class CommandBatch {
 
     /** Closes the unit and starts another. Both can be rolled back until {@link #endUnit}. */
     public void nextUnit() {
-        dependencies.endUnit(!undo.isEmpty());
+        dependencies.endUnit(isUnitChanged());
         log.close();
     }
 
     /** Returns the keys set since a mark of this unit, in the order in which they got their current type. */
     public List<DbKey> changedKeys(Mark since) {
-        return undo.changedKeys(since.undo());
+        return modified.since(since.keyChanges());
     }
 
     /** Closes the unit, after which it can no longer be rolled back. */
     public void endUnit() {
         wants.endUnit();
-        dependencies.endUnit(!undo.isEmpty());
+        dependencies.endUnit(isUnitChanged());
         log.close(); // may run out of memory, so the undo log is cleared afterwards
         undo.clear();
+        modified.clear();
     }
 
     /** Declares that the batch has replayed the WAL up to {@code position}, so that nothing is appended. */

@@ -49,12 +49,12 @@ public final class HeapReservation {
     }
 
     private void reserve(long bytes) {
-        unreservedBytes += bytes;
-        if (unreservedBytes > BatchNeeds.SMALL_BYTES) {
-            long due = unreservedBytes;
-            unreservedBytes = 0;
+        long due = unreservedBytes + bytes;
+        if (due > BatchNeeds.SMALL_BYTES) {
             wants.requireHeap(due);
             reservedBytes += due;
+            due = 0;
         }
+        unreservedBytes = due;
     }
 }

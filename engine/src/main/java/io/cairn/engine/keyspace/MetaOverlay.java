@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MetaOverlay {
     /** One key with its stored meta row and its current row in the batch. */
-    static final class Entry {
+    static final class Entry implements UndoLog.Target {
         final int hash;
         final int db;
         final int namespace;
@@ -31,6 +31,7 @@ final class MetaOverlay {
         private final boolean isTrimmed;
         byte @Nullable [] row;
         private int touches;
+        private int undoPosition;
         private @Nullable Runnable onChange;
 
         private Entry(int hash, int db, int namespace, byte[] key, byte @Nullable [] original, boolean isTrimmed) {
@@ -70,10 +71,30 @@ final class MetaOverlay {
             onChange = listener;
         }
 
-        /** Undoes a {@link #become}. */
-        void becomeAgain(byte @Nullable [] before) {
-            set(before);
+        /** Stops counting one {@link #become} as a modification. */
+        void untouch() {
             touches--;
+            set(row);
+        }
+
+        @Override
+        public int undoPosition(int index) {
+            return undoPosition;
+        }
+
+        @Override
+        public void undoPosition(int index, int position) {
+            undoPosition = position;
+        }
+
+        @Override
+        public void restore(int index, @Nullable Object before) {
+            set((byte[]) before);
+        }
+
+        @Override
+        public long countedBytes(int index, @Nullable Object value) {
+            return BatchNeeds.keyChangeBytes(key, (byte[]) value);
         }
 
         boolean touched() {

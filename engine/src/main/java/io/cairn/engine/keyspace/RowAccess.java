@@ -96,17 +96,23 @@ public final class RowAccess {
      * row until the key is set or deleted, or the batch ends or rolls back.
      */
     public byte[] writable(Family family, byte[] key, byte[] row) {
-        return undo.writable(rows.of(family), key, row);
+        if (rows.of(family).find(key) == row) {
+            return row;
+        }
+        byte[] own = row.clone();
+        changeRow(family, key, own, false);
+        return own;
     }
 
     /** Modifies part of a {@link #writable} row in place. */
     public void edit(byte[] row, RowEdit edit) {
+        wants.countEdit();
         undo.edit(row, edit);
     }
 
     private void changeRow(Family family, byte[] key, byte[] value, boolean isNew) {
         wants.countRowChange(key, value);
-        undo.row(rows.of(family), key, rows.of(family).put(key, value, isNew));
+        wants.count(-rows.of(family).put(key, value, isNew, undo));
     }
 
     /** A cursor over rows of any family as the batch sees them (EXPIRES: only what is committed). */

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
-final class RowOverlay implements NewerRows {
+final class RowOverlay implements NewerRows, UndoLog.Target {
     private static final int INITIAL = 64;
     private static final int DRAWS_MAX = 16;
 
@@ -33,6 +33,7 @@ final class RowOverlay implements NewerRows {
     private final Family family;
     private RowChanges changes = new RowChanges(INITIAL);
     private int[] slots = new int[2 * INITIAL];
+    private int[] undoPositions = new int[INITIAL];
     private int puts;
     private int cursors;
     private @Nullable TreeMap<byte[], byte[]> ordered;
@@ -85,41 +86,70 @@ final class RowOverlay implements NewerRows {
     }
 
     /**
-     * Sets a row, or deletes it with {@link RowChanges#DELETED}. Returns the overlay's previous value, or null.
+     * Sets a row, or deletes it with {@link RowChanges#DELETED}, and records the change for rollback.
      *
      * @param isNew whether the store has no such row; ignored if the overlay already has the key
+     * @return the heap that is freed because no rollback needs the replaced row
      */
-    byte @Nullable [] put(byte[] key, byte[] value, boolean isNew) {
+    long put(byte[] key, byte[] value, boolean isNew, UndoLog undo) {
         int hash = RowHash.of(key);
         int slot = slot(hash, key);
         int entry = slots[slot] - 1;
-        byte[] before = null;
         if (entry >= 0) {
-            before = changes.row(entry);
-            puts -= before == RowChanges.DELETED ? 0 : 1;
-            changes.set(entry, value);
-        } else {
-            RowLimits.requireKey(key);
-            entry = changes.size();
-            if (2 * entry == slots.length) {
-                grow();
-                slot = slot(hash, key);
-            }
-            changes.add(hash, 0, key, value);
-            slots[slot] = entry + 1;
-            if (isNew) {
-                changes.lastIsNew();
-            }
+            long freed = undo.save(this, entry, changes.row(entry));
+            replace(entry, value);
+            return freed;
+        }
+        RowLimits.requireKey(key);
+        entry = changes.size();
+        if (2 * entry == slots.length) {
+            grow();
+            slot = slot(hash, key);
+        }
+        changes.add(hash, 0, key, value);
+        slots[slot] = entry + 1;
+        if (isNew) {
+            changes.lastIsNew();
         }
         puts += value == RowChanges.DELETED ? 0 : 1;
+        return undo.save(this, entry, null);
+    }
+
+    private void replace(int entry, byte[] value) {
+        puts += (value == RowChanges.DELETED ? 0 : 1) - (changes.row(entry) == RowChanges.DELETED ? 0 : 1);
+        changes.set(entry, value);
         TreeMap<byte[], byte[]> map = ordered;
         if (map != null && entry < inOrder) {
-            order(map, key, value);
+            order(map, changes.key(entry), value);
         }
-        return before;
+    }
+
+    @Override
+    public int undoPosition(int entry) {
+        return undoPositions[entry];
+    }
+
+    @Override
+    public void undoPosition(int entry, int position) {
+        undoPositions[entry] = position;
+    }
+
+    @Override
+    public void restore(int entry, @Nullable Object before) {
+        if (before == null) {
+            forget(changes.key(entry));
+        } else {
+            replace(entry, (byte[]) before);
+        }
+    }
+
+    @Override
+    public long countedBytes(int entry, @Nullable Object value) {
+        return value instanceof byte[] row ? BatchNeeds.rowChangeBytes(changes.key(entry), row) : 0;
     }
 
     private void grow() {
+        undoPositions = Arrays.copyOf(undoPositions, slots.length);
         slots = new int[2 * slots.length];
         int mask = slots.length - 1;
         for (int entry = 0; entry < changes.size(); entry++) {
@@ -132,7 +162,7 @@ final class RowOverlay implements NewerRows {
     }
 
     /** Removes the most recently added key. */
-    void forget(byte[] key) {
+    private void forget(byte[] key) {
         int slot = slot(RowHash.of(key), key);
         int last = changes.size() - 1;
         if (last < 0 || slots[slot] != last + 1) {
@@ -210,6 +240,7 @@ final class RowOverlay implements NewerRows {
         cursors = 0;
         if (slots.length > 2 * RowChanges.KEPT) { // even if everything was rolled back
             slots = new int[2 * INITIAL];
+            undoPositions = new int[INITIAL];
         } else if (!changes.isEmpty()) {
             Arrays.fill(slots, 0);
         }

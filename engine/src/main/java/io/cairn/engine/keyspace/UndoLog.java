@@ -1,212 +1,167 @@
 package io.cairn.engine.keyspace;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.rows.RowChanges;
 import java.util.Arrays;
-import java.util.Comparator;
-import java.util.IdentityHashMap;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records what a batch's changes replaced, so that they can be undone in reverse order. It also yields the changed
- * keys.
+ * Records the values that a batch's changes replaced, so that the batch can roll back to a savepoint.
  *
- * <p>The log is a flat list. A key change takes two items (entry, previous meta row). The other changes take three: a
- * row change (overlay, key, previous value), a layout change (layout, unused, previous layout), and an in-place edit
- * (row, edit, unused).
+ * <p>A rollback needs only the value that a row had at the savepoint. The log therefore keeps one value per row and
+ * active savepoint, however often the row changes: a later value is not recorded, and {@link #release} discards those
+ * that only the released savepoint needed. In-place edits are small and are all kept.
+ *
+ * <p>The records of one row form a chain. Its head is stored in the {@link Target} and is never reset, so it is valid
+ * only if the record at that position belongs to the row.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
 final class UndoLog {
-    private static final Object NOTHING = new Object();
+    /** Holds values that can be restored, each identified by an index. */
+    interface Target {
+        /** Returns the position that was last stored for the value, or any number if none was. */
+        int undoPosition(int index);
 
-    /** A changed key and the log position at which it got its current type. */
-    private static final class Changed {
-        private final MetaOverlay.Entry entry;
-        private int step;
-        private byte @Nullable [] before;
+        void undoPosition(int index, int position);
 
-        private Changed(MetaOverlay.Entry entry, int step, byte @Nullable [] before) {
-            this.entry = entry;
-            this.step = step;
-            this.before = before;
-        }
+        /** Undoes the changes of a value. {@code before} is what was passed to {@link #save}. */
+        void restore(int index, @Nullable Object before);
+
+        /** Returns the heap that the batch counted when it set the value. */
+        long countedBytes(int index, @Nullable Object value);
     }
 
-    /** Wraps an entry whose change does not count as a modification. */
-    private record Amended(MetaOverlay.Entry entry) {}
+    private static final int NONE = -1;
+    private static final int INITIAL = 32;
 
-    private static final int KEPT = 4 * RowChanges.KEPT;
-
-    private static final int INITIAL = 64;
-
-    private Object[] steps = new Object[INITIAL];
+    // A record is a target with an index and its previous value, or an edit with its row.
+    private @Nullable Object[] targets = new Object[INITIAL];
+    private @Nullable Object[] values = new Object[INITIAL];
+    private int[] indexes = new int[INITIAL];
+    private int[] previous = new int[INITIAL];
     private int size;
-
-    int size() {
-        return size;
-    }
+    private int savepoint;
 
     boolean isEmpty() {
         return size == 0;
     }
 
+    /** Returns the position of the innermost active savepoint. */
+    int savepoint() {
+        return savepoint;
+    }
+
+    /** Sets a savepoint and returns its position. */
+    int newSavepoint() {
+        savepoint = size;
+        return size;
+    }
+
     void clear() {
-        if (steps.length > KEPT) {
-            steps = new Object[INITIAL];
+        if (targets.length > RowChanges.KEPT) {
+            size = 0;
+            resize(INITIAL);
         } else {
-            Arrays.fill(steps, 0, size, NOTHING);
+            truncate(0);
         }
-        size = 0;
-    }
-
-    private void add(Object what, @Nullable Object before) {
-        reserve();
-        steps[size++] = what;
-        steps[size++] = before == null ? NOTHING : before;
-    }
-
-    private void add(Object where, Object what, @Nullable Object before) {
-        reserve();
-        steps[size++] = where;
-        steps[size++] = what;
-        steps[size++] = before == null ? NOTHING : before;
-    }
-
-    private void reserve() {
-        if (steps.length - size < 3) {
-            steps = Arrays.copyOf(steps, size + size / 2);
-        }
-    }
-
-    private Object removeLast() {
-        Object last = steps[--size];
-        steps[size] = NOTHING;
-        return last;
-    }
-
-    /** The entry's row is about to be replaced. */
-    void meta(MetaOverlay.Entry entry) {
-        add(entry, entry.row);
-    }
-
-    /** The entry's row is about to be replaced without counting as a modification. */
-    void amended(MetaOverlay.Entry entry) {
-        add(new Amended(entry), entry.row);
-    }
-
-    /** Marks the entry as modified, though its row stays the same. */
-    void touch(MetaOverlay.Entry entry) {
-        meta(entry);
-        entry.become(entry.row);
-    }
-
-    /** A row of the overlay was replaced. */
-    void row(RowOverlay overlay, byte[] key, byte @Nullable [] before) {
-        add(overlay, key, before);
-    }
-
-    /** Returns a row if it belongs to the overlay, and otherwise a copy that is added to the overlay. */
-    byte[] writable(RowOverlay overlay, byte[] key, byte[] row) {
-        if (overlay.find(key) == row) {
-            return row;
-        }
-        byte[] own = row.clone();
-        row(overlay, key, overlay.put(key, own, false));
-        return own;
-    }
-
-    /** Edits a {@link #writable} row in place. */
-    void edit(byte[] own, RowEdit edit) {
-        add(own, edit, null);
-        edit.apply(own);
-    }
-
-    /** A database layout that can be restored. */
-    interface Layout {
-        /** Undoes a change. {@code before} is the previous pending layout, or null if there was none. */
-        void restore(@Nullable PendingLayout before);
-    }
-
-    /** Whole databases are about to be emptied or swapped. */
-    void layout(Layout layout, @Nullable PendingLayout before) {
-        add(layout, NOTHING, before);
-    }
-
-    /** Undoes everything but the first {@code kept} items. */
-    void rollback(int kept) {
-        while (size > kept) {
-            Object before = removeLast();
-            Object what = removeLast();
-            if (what instanceof MetaOverlay.Entry entry) {
-                entry.becomeAgain(row(before));
-                continue;
-            }
-            if (what instanceof Amended amended) {
-                amended.entry().set(row(before));
-                continue;
-            }
-            Object where = removeLast();
-            if (what instanceof RowEdit edit) {
-                edit.revert((byte[]) where);
-            } else if (where instanceof Layout layout) {
-                layout.restore(before == NOTHING ? null : (PendingLayout) before);
-            } else if (before == NOTHING) {
-                ((RowOverlay) where).forget((byte[]) what);
-            } else {
-                ((RowOverlay) where).put((byte[]) what, (byte[]) before, false);
-            }
-        }
+        savepoint = 0;
     }
 
     /**
-     * Returns the keys changed after the first {@code kept} items, ordered by when each first got its current type. A
-     * key that no longer exists is ordered by when it was first deleted or first changed as a stream, so that a blocked
-     * client learns of its deletion at the point where it would have been served.
+     * Records a value that is being replaced, unless an earlier one has been recorded since the innermost savepoint.
+     *
+     * @return the heap that is freed because the value is not needed
      */
-    List<DbKey> changedKeys(int kept) {
-        IdentityHashMap<MetaOverlay.Entry, Changed> changed = new IdentityHashMap<>();
-        int at = size;
-        while (at > kept) {
-            Object before = steps[at - 1];
-            MetaOverlay.Entry entry = entry(steps[at - 2]);
-            if (entry == null) {
-                at -= 3;
-                continue;
+    long save(Target target, int index, @Nullable Object before) {
+        int last = target.undoPosition(index);
+        if (last < 0 || last >= size || targets[last] != target || indexes[last] != index) {
+            last = NONE;
+        } else if (last >= savepoint) {
+            return target.countedBytes(index, before);
+        }
+        add(target, index, before, last);
+        target.undoPosition(index, size - 1);
+        return 0;
+    }
+
+    /** Edits a row in place. The row must belong to the batch. */
+    void edit(byte[] row, RowEdit edit) {
+        add(edit, 0, row, NONE);
+        edit.apply(row);
+    }
+
+    private void add(@Nullable Object target, int index, @Nullable Object value, int last) {
+        if (size == targets.length) {
+            resize(size + size / 2);
+        }
+        targets[size] = target;
+        indexes[size] = index;
+        values[size] = value;
+        previous[size] = last;
+        size++;
+    }
+
+    private void resize(int capacity) {
+        values = resized(values, capacity);
+        indexes = Arrays.copyOf(indexes, capacity);
+        previous = Arrays.copyOf(previous, capacity);
+        targets = resized(targets, capacity); // last, so that its length is valid after an OutOfMemoryError
+    }
+
+    private @Nullable Object[] resized(@Nullable Object[] array, int capacity) {
+        @Nullable Object[] copy = new Object[capacity];
+        System.arraycopy(array, 0, copy, 0, size);
+        return copy;
+    }
+
+    private void truncate(int position) {
+        for (; size > position; size--) {
+            targets[size - 1] = null;
+            values[size - 1] = null;
+        }
+    }
+
+    /** Undoes all changes since the savepoint at {@code position}, which becomes the innermost one. */
+    void rollback(int position) {
+        for (int at = size - 1; at >= position; at--) {
+            if (targets[at] instanceof Target target) {
+                target.undoPosition(indexes[at], previous[at]);
+                target.restore(indexes[at], values[at]);
+            } else if (targets[at] instanceof RowEdit edit && values[at] instanceof byte[] row) {
+                edit.revert(row);
             }
-            at -= 2;
-            Changed known = changed.get(entry);
-            if (row(before) == (known == null ? entry.row : known.before)) {
-                continue; // only its element rows changed
-            }
-            if (known == null) {
-                changed.put(entry, new Changed(entry, at, row(before)));
-            } else {
-                Object type = type(known.before);
-                if (type == type(entry.row) || entry.row == null && type == ValueType.STREAM) {
-                    known.step = at;
-                }
-                known.before = row(before);
+            truncate(at);
+        }
+        savepoint = size;
+    }
+
+    /**
+     * Merges the records since the savepoint at {@code position} into the savepoint at {@code enclosing}, which becomes
+     * the innermost one.
+     *
+     * @return the heap that is freed
+     */
+    long release(int position, int enclosing) {
+        int end = size;
+        for (int at = end - 1; at >= position; at--) {
+            if (targets[at] instanceof Target target) {
+                target.undoPosition(indexes[at], previous[at]);
             }
         }
-        return changed.values().stream()
-                .sorted(Comparator.comparingInt(key -> key.step))
-                .map(key -> new DbKey(key.entry.db, key.entry.key))
-                .toList();
-    }
-
-    private static MetaOverlay.@Nullable Entry entry(Object what) {
-        return what instanceof Amended amended
-                ? amended.entry()
-                : what instanceof MetaOverlay.Entry entry ? entry : null;
-    }
-
-    private static @Nullable Object type(byte @Nullable [] row) {
-        return row == null ? null : MetaRow.type(row);
-    }
-
-    private static byte @Nullable [] row(Object before) {
-        return before == NOTHING ? null : (byte[]) before;
+        size = Math.min(position, end);
+        savepoint = Math.min(enclosing, size);
+        long freed = 0;
+        for (int at = size; at < end; at++) {
+            Object owner = targets[at];
+            Object value = values[at];
+            targets[at] = null;
+            values[at] = null;
+            if (owner instanceof Target target) {
+                freed += save(target, indexes[at], value);
+            } else {
+                add(owner, 0, value, NONE);
+            }
+        }
+        return freed;
     }
 }

@@ -94,6 +94,16 @@ public final class LogCommands implements Closeable {
         }
     }
 
+    /**
+     * Like {@link #next()}, with a limit on the heap that the command takes.
+     *
+     * @throws io.cairn.engine.resp.RequestTooLargeException if the command exceeds the limit
+     */
+    byte @Nullable [][] next(long maxHeapBytes) throws IOException {
+        decoder.failAbove(maxHeapBytes);
+        return next();
+    }
+
     /** Skips an AOF annotation line such as {@code #TS:1700000000}, and returns whether there was one. */
     public boolean skipAnnotation() throws IOException {
         if (!isMore() || buffer.get(buffer.position()) != '#') {

@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.resp.ProtocolException;
+import io.cairn.engine.resp.RequestTooLargeException;
 import io.cairn.wal.RecordClock;
 import io.cairn.wal.Wal;
 import java.io.Closeable;
@@ -74,7 +75,7 @@ public final class Replay implements Closeable {
         long until = applier.committed() + maxBytes;
         try {
             while (commands.position() < until || applier.isWithinUnit()) {
-                byte[][] args = commands.next();
+                byte[][] args = commands.next(applier.spareBytes());
                 if (args == null) {
                     if (applier.isWithinUnit()) {
                         throw new ProtocolException("the WAL ends within a transaction");
@@ -85,6 +86,9 @@ public final class Replay implements Closeable {
                 applier.take(args, commands.position(), now);
             }
             applier.commit(now);
+        } catch (RequestTooLargeException e) {
+            applier.commit(now);
+            throw applier.tooLarge(new byte[0]);
         } finally {
             applier.abandon();
         }

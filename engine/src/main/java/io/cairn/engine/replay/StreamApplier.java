@@ -1,11 +1,14 @@
 package io.cairn.engine.replay;
 
+import io.cairn.engine.keyspace.BatchTooLargeException;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.Divergence;
 import io.cairn.engine.keyspace.SlotControlRecord;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
+import io.cairn.engine.resp.RequestTooLargeException;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import java.nio.ByteBuffer;
@@ -26,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A failed unit stops the stream. None of it is applied, everything before it is committed, and
  *       {@link UnitFailedException} reports its position. A replica may instead skip a known command, and is then
  *       recorded as diverged ({@link Divergence}).
+ *   <li>On a replica, a unit that does not fit in the heap fails in the same way.
  * </ul>
  *
  * <p>The applier does not log the stream, which is either already in the WAL or not logged at all. It only records how
@@ -59,6 +63,21 @@ public final class StreamApplier {
     private static final int UNITS_PER_COMMIT = 8192;
     private static final int BYTES_PER_COMMIT = 2 << 20;
 
+    /** A few bytes of the stream can change many rows, so the changes are limited too. */
+    private static final long CHANGED_BYTES_PER_COMMIT = 8L * LargeRows.THRESHOLD_BYTES;
+
+    private static final long SERVER_HEAP_BYTES = 16 << 20;
+
+    /**
+     * The heap that a replica allows a unit for its commands and changes. A primary with the same heap accepts no more
+     * by default. A larger unit would exhaust the heap, and would do so again at every start.
+     */
+    private static final long UNIT_BYTES_MAX =
+            Math.max(SERVER_HEAP_BYTES, Runtime.getRuntime().maxMemory() - SERVER_HEAP_BYTES) / 4 * 3;
+
+    /** The heap overhead of a queued command, and of each of its arguments. */
+    private static final int ARGUMENT_BYTES = 24;
+
     private record Queued(int db, byte[][] args) {}
 
     private final CommandBatch batch;
@@ -74,6 +93,7 @@ public final class StreamApplier {
     private long applied; // position after the last executed unit
     private long committed;
     private int units;
+    private long unitBytes; // heap held by the commands of the unit
     private boolean contended;
 
     /**
@@ -114,6 +134,9 @@ public final class StreamApplier {
                 take(args, decoded, nowMillis);
             }
             commit(nowMillis);
+        } catch (RequestTooLargeException e) {
+            commit(nowMillis);
+            throw tooLarge(new byte[0]);
         } catch (ProtocolException e) {
             commit(nowMillis);
             throw e;
@@ -124,6 +147,7 @@ public final class StreamApplier {
 
     private byte @Nullable [][] decode(ByteBuffer buffer) {
         int from = buffer.position();
+        decoder.failAbove(spareBytes());
         byte[][] args = decoder.next(buffer);
         decoded += buffer.position() - from;
         return args;
@@ -149,18 +173,39 @@ public final class StreamApplier {
                     unit.add(new Queued(db, args));
                 }
             }
-            case OTHER -> unit.add(new Queued(db, args));
+            case OTHER -> queue(args);
         }
         if (!inMulti) {
             complete(end, nowMillis);
             unit.clear();
+            unitBytes = 0;
             if (checkId != null) {
                 commit(nowMillis);
                 control.checkMarkerReached(checkId);
-            } else if (units >= UNITS_PER_COMMIT || end - committed >= BYTES_PER_COMMIT) {
+            } else if (units >= UNITS_PER_COMMIT
+                    || end - committed >= BYTES_PER_COMMIT
+                    || batch.wants().uncommittedBytes() >= CHANGED_BYTES_PER_COMMIT) {
                 commit(nowMillis);
             }
         }
+    }
+
+    private void queue(byte[][] args) {
+        unitBytes += 2 * ARGUMENT_BYTES;
+        for (byte[] arg : args) {
+            unitBytes += ARGUMENT_BYTES + arg.length;
+        }
+        unit.add(new Queued(db, args));
+    }
+
+    /** Returns the heap that the current unit may still use. A primary must replay whatever it has accepted. */
+    long spareBytes() {
+        return batch.context().primary() ? Long.MAX_VALUE : UNIT_BYTES_MAX - unitBytes;
+    }
+
+    /** Returns the failure of the current unit. The name of its command is empty if that could not be decoded. */
+    UnitFailedException tooLarge(byte[] command) {
+        return new UnitFailedException(applied, command, UNIT_BYTES_MAX);
     }
 
     /** Returns whether a transaction has started and not yet ended. */
@@ -254,6 +299,9 @@ public final class StreamApplier {
     }
 
     private void execute(long end) {
+        if (!batch.context().primary()) {
+            batch.wants().limitUnit(spareBytes());
+        }
         for (int i = 0; i < unit.size(); i++) {
             Queued command = unit.get(i);
             CommandBatch.Mark before = batch.mark();
@@ -266,6 +314,8 @@ public final class StreamApplier {
                 } else {
                     batch.whole().dropSlots(SlotControlRecord.slots(command.args()));
                 }
+            } catch (BatchTooLargeException e) {
+                throw tooLarge(command.args()[0]);
             } catch (StorageException | WouldBlockException e) {
                 throw e; // the engine's own failure, not the command's
             } catch (UnexecutableException e) {
@@ -281,6 +331,7 @@ public final class StreamApplier {
             } catch (RuntimeException | StackOverflowError e) {
                 throw new UnitFailedException(applied, command.args(), e);
             }
+            batch.release(before);
         }
         batch.endUnit();
         batch.replayed(end, db); // per unit, so that any commit of the batch includes the offset

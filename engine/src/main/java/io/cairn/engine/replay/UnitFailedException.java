@@ -15,11 +15,26 @@ public final class UnitFailedException extends RuntimeException {
 
     private final long position;
     private final String command;
+    private final boolean isTooLarge;
 
     UnitFailedException(long position, byte[] @Nullable [] args, Throwable cause) {
         super(cause instanceof UnexecutableException ? cause.getMessage() : cause.toString(), cause);
         this.position = position;
         this.command = args == null ? "" : printable(args[0]);
+        this.isTooLarge = false;
+    }
+
+    /** Creates an exception for a unit that needs more than {@code maxBytes} of heap. */
+    UnitFailedException(long position, byte[] command, long maxBytes) {
+        super("the command or transaction needs more than " + (maxBytes >> 20) + " MB of heap: raise memory-budget");
+        this.position = position;
+        this.command = printable(command);
+        this.isTooLarge = true;
+    }
+
+    /** Returns whether the unit is valid, and could be executed with a larger heap. */
+    public boolean isTooLarge() {
+        return isTooLarge;
     }
 
     /** Returns the position of the unit's start, which is the applied offset. */

@@ -122,6 +122,15 @@ public final class RequestDecoder {
         maxAllowedBytes = heapBytes;
     }
 
+    /**
+     * Makes a stream decoder throw {@link RequestTooLargeException} if the current request needs more heap than this,
+     * before that heap is allocated.
+     */
+    public void failAbove(long maxHeapBytes) {
+        allowedBytes = maxHeapBytes;
+        maxRequestBytes = -1;
+    }
+
     /** Returns the bytes by which the current request exceeds its allowance, or 0 if the decoder has not stopped. */
     public long excessBytes() {
         return state == State.STOPPED ? heapBytes - allowedBytes : 0;

@@ -1,6 +1,5 @@
 package io.cairn.engine.keyspace;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -21,8 +20,6 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class RowOverlayTest {
-    private static final byte[] END = {Byte.MAX_VALUE};
-
     private static byte[] key(int number) {
         return new byte[] {(byte) number};
     }
@@ -59,7 +56,7 @@ class RowOverlayTest {
 
     private static WeakReference<byte[]> change(RowOverlay overlay, UndoLog undo) {
         byte[] row = new byte[1];
-        undo.row(overlay, key(1), overlay.put(key(1), row, true));
+        overlay.put(key(1), row, true, undo);
         return new WeakReference<>(row);
     }
 
@@ -80,13 +77,14 @@ class RowOverlayTest {
             UndoLog undo = new UndoLog();
             TreeMap<Integer, Integer> model = new TreeMap<>(committed);
             for (int step = 0; step < 400; step++) {
-                int size = undo.size();
+                int enclosing = undo.savepoint();
+                int savepoint = undo.newSavepoint();
                 TreeMap<Integer, Integer> before = new TreeMap<>(model);
                 for (int i = random.nextInt(4); i > 0; i--) {
                     int key = random.nextInt(100);
                     boolean deletes = random.nextInt(3) == 0;
                     byte[] value = deletes ? RowChanges.DELETED : key(step % 100);
-                    undo.row(overlay, key(key), overlay.put(key(key), value, false));
+                    overlay.put(key(key), value, false, undo);
                     if (deletes) {
                         model.remove(key);
                     } else {
@@ -94,9 +92,10 @@ class RowOverlayTest {
                     }
                 }
                 if (random.nextInt(4) == 0) {
-                    undo.rollback(size);
+                    undo.rollback(savepoint);
                     model = before;
                 }
+                undo.release(savepoint, enclosing);
                 if (random.nextInt(5) == 0) {
                     int from = random.nextInt(100);
                     int to = from + random.nextInt(100 - from);
@@ -111,37 +110,5 @@ class RowOverlayTest {
                 }
             }
         }
-    }
-
-    /** Adds to the first byte. */
-    private record Add(int by) implements RowEdit {
-        @Override
-        public void apply(byte[] row) {
-            row[0] += (byte) by;
-        }
-
-        @Override
-        public void revert(byte[] row) {
-            row[0] -= (byte) by;
-        }
-    }
-
-    @Test
-    void editsChangeCopiesOfStoredRowsAndAreTakenBack() {
-        RowOverlay overlay = new RowOverlay(Family.SCORES);
-        UndoLog undo = new UndoLog();
-        byte[] stored = {1};
-        undo.edit(undo.writable(overlay, END, stored), new Add(2));
-        byte[] own = overlay.find(END);
-        assertArrayEquals(new byte[] {3}, own);
-        int size = undo.size();
-        undo.edit(undo.writable(overlay, END, own), new Add(3));
-        assertEquals(own, overlay.find(END), "a row of the batch's own is changed where it stands");
-        undo.row(overlay, END, overlay.put(END, new byte[] {9}, false));
-        undo.rollback(size);
-        assertArrayEquals(new byte[] {3}, overlay.find(END));
-        undo.rollback(0);
-        assertEquals(null, overlay.find(END));
-        assertArrayEquals(new byte[] {1}, stored, "others read the stored row meanwhile");
     }
 }

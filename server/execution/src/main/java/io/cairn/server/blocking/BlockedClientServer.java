@@ -248,6 +248,7 @@ public final class BlockedClientServer {
             call.finish();
             batch.nextUnit();
             collect(batch.changedKeys(mark));
+            batch.release(mark);
             return blocks ? null : reply;
         } catch (CommandException e) {
             batch.rollback(mark);

@@ -88,10 +88,12 @@ public final class CommandRunner {
             if (isMonitored) {
                 MonitorFeed.report(batch, session, entry, args);
             }
+            batch.release(mark);
             accounts.get().ranWithin(session, entry, args, reply, start);
             return reply;
         } catch (CommandException e) {
             batch.rollback(mark);
+            batch.release(mark);
             if (counters.isMonitored()) {
                 MonitorFeed.report(batch, session, entry, args);
             }

@@ -11,6 +11,7 @@ import io.cairn.server.differential.RespClient;
 import io.cairn.server.support.JavaCommand;
 import io.cairn.server.support.RawClient;
 import io.cairn.server.support.RunningServer;
+import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.FreePort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -296,6 +297,78 @@ final class SmallHeapIT {
             client.pipeline(Collections.nCopies(100, ("BITOP OR result" + " k".repeat(20)).split(" ")));
             assertEquals(Collections.nCopies(100, (long) VALUE.length()), client.call("EXEC"));
         }
+    }
+
+    /** Every SETBIT replaces a chunk of 8 KB, and every LREM many blocks of the list. */
+    @Test
+    void appliesTransactionsThatChangeTheSameRowsOftenAndStopsAtOneThatIsTooLarge() throws Exception {
+        try (RunningServer server = RunningServer.start();
+                RespClient primary = new RespClient(server.port())) {
+            List<String> replicaOf = List.of("--replicaof", "127.0.0.1 " + server.port());
+            kill();
+            start(List.of(), replicaOf);
+            try (RespClient replica = new RespClient(port)) {
+                awaitInfo(replica, "master_link_status:up");
+                primary.call("EVAL", "for i = 1, 10000 do redis.call('RPUSH', 'l', ('%099d'):format(i)) end", "0");
+                String changes = """
+                        for i = 1, 15000 do redis.call('SETBIT', 'bits', i * 7919 % 2^20, 1) end
+                        for i = 5001, 5150 do redis.call('LREM', 'l', 1, ('%099d'):format(i)) end
+                        return 1""";
+                assertEquals(1L, primary.call("EVAL", changes, "0"));
+                String copies = "for i = 1, 400 do redis.call('BITOP', 'NOT', 'copy' .. i, 'bits') end return 1";
+                assertEquals(1L, primary.call("EVAL", copies, "0"));
+                awaitInfo(replica, "MB of heap: raise memory-budget");
+            }
+            kill();
+            start(List.of(), replicaOf);
+            try (RespClient replica = new RespClient(port)) {
+                awaitInfo(replica, "MB of heap: raise memory-budget");
+                assertEquals(primary.call("GET", "bits"), replica.call("GET", "bits"));
+                assertEquals(9850L, replica.call("LLEN", "l"));
+                assertEquals(2L, replica.call("DBSIZE"));
+                String refusal = replica.call("REPLICAOF", "NO", "ONE").toString();
+                assertTrue(refusal.contains("MB of heap"), refusal);
+            }
+            kill();
+            start(List.of("-Xmx160m"), replicaOf);
+            try (RespClient replica = new RespClient(port)) {
+                Await.await(
+                        "the transaction is applied",
+                        () -> replica.call("DBSIZE").equals(402L));
+            }
+        }
+    }
+
+    private static void awaitInfo(RespClient client, String text) throws IOException {
+        Await.awaitText(text, () -> client.call("INFO", "everything").toString());
+    }
+
+    @Test
+    void expiresAndCollectsKeysWhoseNamesExceedTheHeap() throws IOException {
+        String name = "n".repeat(60_000);
+        try (RespClient client = new RespClient(port)) {
+            for (String db : List.of("1", "0")) {
+                client.call("SELECT", db);
+                for (int i = 0; i < 800; i++) {
+                    assertEquals(
+                            "+OK",
+                            client.call("SET", i + name, "v", "EX", "3600").toString());
+                }
+            }
+            client.call("CONFIG", "SET", "import-mode", "yes"); // so that all keys are due at once
+            for (int i = 0; i < 800; i++) {
+                client.call("PEXPIRE", i + name, "1");
+            }
+            client.call("CONFIG", "SET", "import-mode", "no");
+            Await.await("the keys expire", () -> client.call("DBSIZE").equals(0L));
+            client.call("SELECT", "1");
+            client.call("FLUSHDB");
+            client.call("SET", "collected", VALUE.repeat(3));
+            client.call("DEL", "collected");
+            awaitInfo(client, "lazyfreed_objects:1");
+            awaitInfo(client, "lazyfree_pending_objects:0");
+        }
+        assertTrue(process.isAlive(), output());
     }
 
     private static void assertExceedsBudget(Object reply) {
