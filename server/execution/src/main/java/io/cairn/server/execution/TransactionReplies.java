@@ -35,6 +35,17 @@ final class TransactionReplies {
         replies.add(bytes > 0 && bytes <= LargeRows.THRESHOLD_BYTES ? detached(reply) : reply);
     }
 
+    /** Adds a status or an error without a reservation, which cannot fail. */
+    void addUnreserved(Reply reply) {
+        heldBytes = needs.heldBytes();
+        replies.add(reply);
+    }
+
+    /** Returns whether a reply has no payload, so that it takes less heap than its queued command. */
+    static boolean isStatus(Reply reply) {
+        return heapBytes(reply) == 0;
+    }
+
     Reply all() {
         return Reply.array(replies);
     }

@@ -11,6 +11,7 @@ import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.command.Failures;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Handler;
 import io.cairn.server.command.KeySpec;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Implements MULTI, EXEC, DISCARD, WATCH and UNWATCH.
  *
  * <p>EXEC runs its queue as one atomic unit of one batch. It holds the lock stripes of all its keys and is written to
- * the WAL as one MULTI..EXEC. If one command needs the disk, the entire transaction is rolled back and retried.
+ * the WAL as one MULTI..EXEC. If one command needs the disk, the entire transaction is rolled back and retried. That
+ * is impossible once MIGRATE has sent keys, so from then on a failure affects only its own command.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -215,10 +217,42 @@ public final class Transactions {
         transaction.running(true);
         TransactionReplies replies =
                 new TransactionReplies(batch.wants(), transaction.queue().size());
+        boolean isIrrevocable = false;
         for (Transaction.Queued queued : transaction.queue()) {
-            replies.add(run(batch, session, queued));
+            isIrrevocable |= queued.entry().is(Flag.REMOTE);
+            if (isIrrevocable) {
+                runContained(batch, session, queued, replies);
+            } else {
+                replies.add(runOrAbort(batch, session, queued));
+            }
         }
         return replies.all();
+    }
+
+    private Reply runOrAbort(CommandBatch batch, Session session, Transaction.Queued queued) {
+        try {
+            return run(batch, session, queued);
+        } catch (CommandException e) {
+            throw new CommandException(DISCARDED + e.reply());
+        }
+    }
+
+    /** Runs a command and turns any failure into its reply, so that the earlier commands are still committed. */
+    private void runContained(
+            CommandBatch batch, Session session, Transaction.Queued queued, TransactionReplies replies) {
+        CommandBatch.Mark mark = batch.mark();
+        try {
+            Reply reply = run(batch, session, queued);
+            if (TransactionReplies.isStatus(reply)) {
+                replies.addUnreserved(reply);
+            } else {
+                replies.add(reply);
+            }
+        } catch (StorageException | CommandException e) {
+            batch.rollback(mark);
+            replies.addUnreserved(Failures.reply(e, queued.entry().command().name(), session.id()));
+        }
+        batch.release(mark);
     }
 
     private Reply run(CommandBatch batch, Session session, Transaction.Queued queued) {
@@ -230,7 +264,7 @@ public final class Transactions {
             return calls.runWithin(batch, session, queued.entry(), queued.args());
         } catch (CommandException e) {
             if (e.abortsTransaction()) {
-                throw new CommandException(DISCARDED + e.reply());
+                throw e;
             }
             return Reply.error(e.reply());
         }

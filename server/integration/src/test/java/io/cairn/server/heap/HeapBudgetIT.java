@@ -1,6 +1,7 @@
 package io.cairn.server.heap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.resp.RequestDecoder;
@@ -351,6 +352,38 @@ final class HeapBudgetIT {
             }
             assertTrue(client.call("EXEC").startsWith("-OOM heap budget exceeded"));
             client.await("stats", NOBODY);
+        }
+    }
+
+    @Test
+    void aTransactionCommitsItsMigrationWhenLaterCommandsExceedTheBudget() throws IOException {
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
+                RunningServer other = RunningServer.inMemory();
+                RawClient client = server.connect();
+                RawClient target = other.connect()) {
+            client.call("SET", "moved", "1");
+            client.call("SET", "large", VALUE);
+            client.call("MULTI");
+            client.call("MIGRATE", "127.0.0.1", Integer.toString(other.port()), "moved", "0", "60000");
+            client.call("EVAL", "for i = 1, 100000 do redis.call('SET', 'key' .. i, i) end", "0");
+            client.call("GET", "large");
+            client.call("GET", "large");
+            client.call("GETDEL", "large");
+            client.call("SET", "last", "1");
+            String replies = client.call("EXEC").replace(REPLY, "value\r\n");
+            assertLinesMatch(
+                    List.of(
+                            "*6",
+                            "\\+OK",
+                            "-ERR write batch too large.*",
+                            "value",
+                            "value",
+                            "-OOM heap budget exceeded.*",
+                            "+OK"),
+                    replies.lines().toList());
+            assertEquals(":1\r\n", target.call("EXISTS", "moved"));
+            assertEquals(":0\r\n", client.call("EXISTS", "moved", "key1"));
+            assertEquals(":2\r\n", client.call("EXISTS", "large", "last"));
         }
     }
 

@@ -10,6 +10,7 @@ import io.cairn.engine.keyspace.Dependency;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.Watches;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.StoredValues;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Numbers;
@@ -133,6 +134,9 @@ final class KeyMigration {
         if (items.isEmpty()) {
             return Reply.simple("NOKEY");
         }
+        if (within && !request.copy()) {
+            reserveDeletions();
+        }
         items.forEach(item -> context.watches().add(call.db(), item.key, item));
         try {
             return move();
@@ -144,6 +148,14 @@ final class KeyMigration {
                         context.changedAside(call.db(), item.key)); // Each key was deleted in a separate commit.
             }
         }
+    }
+
+    /** Deletes the keys and rolls back, so that a batch without heap for that fails before anything is sent. */
+    private void reserveDeletions() {
+        CommandBatch.Mark mark = batch.mark();
+        items.forEach(item -> batch.set(call.db(), item.key, null));
+        batch.rollback(mark);
+        batch.release(mark);
     }
 
     /** Starts tracking the modified rows of a value. The key must be locked. */
@@ -256,6 +268,12 @@ final class KeyMigration {
                     return broken(target);
                 }
                 MigrateTargets.close(target);
+            } catch (StorageException e) {
+                MigrateTargets.close(target);
+                if (!within) {
+                    throw e;
+                }
+                return e.getMessage(); // The keys that the target has accepted must still be deleted.
             } finally {
                 targets.outOfUse(target);
             }
