@@ -98,7 +98,7 @@ final class InfoSections {
         return ProcessInfo.memory(
                 () -> ClientHeap.datasetBytes(engine),
                 () -> parts.heapBudget().takenBytes() + parts.heapBudget().heldBytes(),
-                () -> configuration.number(Directives.MAXMEMORY),
+                () -> engine.evictor().settings().maxBytes(),
                 () -> configuration.text(Directives.MAXMEMORY_POLICY),
                 parts.scripts(),
                 fields -> fields.add(

@@ -16,7 +16,6 @@ class EngineSettingsTest {
     @Test
     void leavesOthersHalfOfTheMemoryOutsideOfTheHeap() {
         assertEquals(RocksOptions.maxRowCacheBytes(), rowCacheBytes("rocksdb-row-cache-bytes", "1000gb"));
-        assertEquals(RocksOptions.maxRowCacheBytes(), rowCacheBytes("maxmemory", "8000gb"));
         assertEquals(1 << 20, rowCacheBytes("rocksdb-row-cache-bytes", "1mb"));
     }
 
@@ -31,6 +30,35 @@ class EngineSettingsTest {
                     settings("--memory-budget", "" + bytes, "--" + name, "64mb").budget(),
                     name);
         }
+    }
+
+    @Test
+    void clampsMaxmemoryToTheMemoryBudget() {
+        EngineSettings disk = settings("--maxmemory", "8000gb");
+        RocksOptions caches = disk.options().rocks();
+        assertTrue(caches.blockCacheBytes() + caches.rowCacheBytes()
+                <= disk.budget().blockCacheBytes() + disk.budget().rowCacheBytes());
+        assertTrue(warnings("--maxmemory", "8000gb").contains("It is clamped to " + (disk.maxMemory() >> 20) + " MB"));
+
+        EngineSettings memory = settings("--engine", "memory", "--maxmemory", "8000gb");
+        assertTrue(memory.maxMemory() < Runtime.getRuntime().maxMemory() / 4 * 3);
+        assertTrue(warnings("--engine", "memory", "--maxmemory", "8000gb").startsWith("maxmemory is clamped to"));
+
+        assertEquals(20 << 20, settings("--maxmemory", "20mb").maxMemory());
+        assertEquals("", warnings("--engine", "memory", "--maxmemory", "20mb"));
+    }
+
+    @Test
+    void warnsAboutOverriddenRocksDbOptions() {
+        assertEquals(
+                "rocksdb-database-options atomic_flush has no effect: Cairn sets this option itself",
+                warnings("--rocksdb-database-options", "atomic_flush=false;paranoid_checks=true;max_open_files=99"));
+    }
+
+    private static String warnings(String... options) {
+        Configuration configuration = new Configuration();
+        ConfigFile.load(configuration, options);
+        return String.join("\n", configuration.warnings());
     }
 
     private static long rowCacheBytes(String name, String value) {

@@ -118,6 +118,11 @@ public record MemoryBudget(
                 bytes, heapBytes, networkBytes, blockCacheBytes, writeBufferBytes + moved, rowCacheBytes - moved);
     }
 
+    /** The largest in-memory dataset that leaves this JVM enough heap for requests, replies and garbage. */
+    public static long maxDatasetBytes() {
+        return Math.max(MIB, Runtime.getRuntime().maxMemory() / 4 * 3 - 8 * MIB);
+    }
+
     /** The size of one memtable. There are two, and each may exceed this size by a quarter. */
     long memtableBytes() {
         return writeBufferBytes * 2 / 5;

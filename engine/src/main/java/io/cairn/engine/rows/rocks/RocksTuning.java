@@ -32,7 +32,7 @@ import org.rocksdb.WriteBufferManager;
  * Builds the RocksDB options for one database and owns the native objects behind them.
  *
  * <p>Options are set by their RocksDB names, so that the operator's options can override them. Options on which
- * atomicity and corruption detection depend are set last and cannot be overridden. Close this after the database.
+ * atomicity and corruption detection depend are set last and cannot be overridden; {@link OptionString} lists them. Close this after the database.
  *
  * <p><i>Confined to the opening thread.</i>
  */
@@ -186,7 +186,7 @@ public final class RocksTuning implements AutoCloseable {
             set(names, "max_background_jobs", Math.max(8, options.backgroundJobs()));
             set(names, "max_subcompactions", options.backgroundJobs());
         }
-        addTo(names, options.databaseOptions());
+        new OptionString(options.databaseOptions()).addTo(names);
         DBOptions created;
         try (ConfigOptions strict = new ConfigOptions()) {
             strict.setIgnoreUnknownOptions(false);
@@ -246,7 +246,7 @@ public final class RocksTuning implements AutoCloseable {
         if (purpose == Purpose.BULK_LOAD) {
             set(names, "disable_auto_compactions", true);
         }
-        addTo(names, options.familyOptions());
+        new OptionString(options.familyOptions()).addTo(names);
         ColumnFamilyOptions created;
         try (ConfigOptions strict = new ConfigOptions()) {
             strict.setIgnoreUnknownOptions(false);
@@ -257,6 +257,7 @@ public final class RocksTuning implements AutoCloseable {
                     "RocksDB rejected these column family options: " + options.familyOptions());
         }
         own(created);
+        created.setForceConsistencyChecks(true);
         created.setTableFormatConfig(table(family));
         if (family == Family.SYSTEM) {
             // It gets two tiny files per flush, which must not stall writes while other compactions take all threads.
@@ -316,20 +317,6 @@ public final class RocksTuning implements AutoCloseable {
 
     private static void set(Properties names, String name, Object value) {
         names.setProperty(name, value.toString());
-    }
-
-    private static void addTo(Properties names, String text) {
-        for (String part : text.split(";", -1)) {
-            if (part.isBlank()) {
-                continue;
-            }
-            int equals = part.indexOf('=');
-            if (equals < 1) {
-                throw new IllegalArgumentException("expected name=value: " + part);
-            }
-            names.setProperty(
-                    part.substring(0, equals).trim(), part.substring(equals + 1).trim());
-        }
     }
 
     private <T extends AutoCloseable> T own(T created) {

@@ -8,6 +8,7 @@ import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.rows.UsageClock;
 import io.cairn.engine.rows.rocks.DirectReads;
 import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.cairn.engine.rows.rocks.OptionString;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
@@ -15,7 +16,10 @@ import io.cairn.wal.WalOptions;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,9 +83,61 @@ public final class EngineSettings {
         }
     }
 
+    /**
+     * The value of {@code maxmemory} that is in effect. It is clamped to the part of the memory budget that the dataset
+     * (with engine memory) or the caches (with engine rocksdb) can have.
+     */
+    public long maxMemory() {
+        long configured = number(Directives.MAXMEMORY);
+        if (configured == 0) {
+            return 0;
+        }
+        if (isInMemory()) {
+            return Math.min(configured, MemoryBudget.maxDatasetBytes());
+        }
+        MemoryBudget budget = budget();
+        return Math.min(configured, budget.blockCacheBytes() + budget.rowCacheBytes());
+    }
+
+    /** One line for each setting of the engine that is not honoured. Invalid settings are left to {@link #options}. */
+    List<String> warnings() {
+        List<String> lines = new ArrayList<>();
+        if (isInMemory()) {
+            clamping().ifPresent(clamped -> lines.add("maxmemory" + clamped));
+            return lines;
+        }
+        if (number(Directives.MAXMEMORY) > 0) {
+            lines.add("maxmemory only sizes the caches with engine rocksdb: no key is evicted and no write is refused"
+                    + clamping().map(clamped -> ". It" + clamped).orElse(""));
+        }
+        for (Directive directive : List.of(Directives.ROCKS_DATABASE_OPTIONS, Directives.ROCKS_FAMILY_OPTIONS)) {
+            try {
+                for (String name : new OptionString(configuration.text(directive)).overridden()) {
+                    lines.add(directive.name() + " " + name + " has no effect: Cairn sets this option itself");
+                }
+            } catch (IllegalArgumentException e) {
+                LOG.debug("invalid RocksDB options are reported when the store is opened", e);
+            }
+        }
+        return lines;
+    }
+
+    private Optional<String> clamping() {
+        try {
+            long effective = maxMemory();
+            return effective == number(Directives.MAXMEMORY)
+                    ? Optional.empty()
+                    : Optional.of(" is clamped to " + (effective >> 20) + " MB to fit "
+                            + (isInMemory() ? "the heap" : "the memory budget") + ": raise memory-budget to use more");
+        } catch (ConfigException e) {
+            LOG.debug("an invalid memory budget is reported when the engine is opened", e);
+            return Optional.empty();
+        }
+    }
+
     private RocksOptions rocks() {
         RocksOptions machine = RocksOptions.defaults(budget());
-        long caches = number(Directives.MAXMEMORY);
+        long caches = maxMemory();
         return new RocksOptions(
                 orElse(
                         Directives.ROCKS_BLOCK_CACHE,
@@ -145,6 +201,8 @@ public final class EngineSettings {
                         "maxmemory changed; restart the server to resize the caches maxmemory={} in_use={}",
                         value,
                         sizedFor);
+            } else if (Long.parseLong(value) != sizedFor) {
+                clamping().ifPresent(clamped -> LOG.warn("maxmemory{}", clamped));
             }
         });
         for (Directive limit : new Directive[] {
@@ -198,7 +256,7 @@ public final class EngineSettings {
                         (int) number(Directives.LFU_DECAY_TIME)));
         engine.evictor()
                 .settings(new Evictor.Settings(
-                        number(Directives.MAXMEMORY),
+                        isInMemory() ? maxMemory() : number(Directives.MAXMEMORY),
                         order,
                         policy.startsWith("volatile"),
                         (int) Math.min(number(Directives.MAXMEMORY_SAMPLES), MAX_SAMPLES),
