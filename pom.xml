@@ -625,6 +625,36 @@ java.util.concurrent.ForkJoinPool#commonPool()
             </configuration>
           </execution>
           <execution>
+            <id>system-clocks</id>
+            <phase>process-classes</phase>
+            <goals>
+              <goal>check</goal>
+            </goals>
+            <configuration>
+              <excludes>
+                <exclude>io/cairn/wal/time/**</exclude>
+                <exclude>io/cairn/bench/**</exclude>
+              </excludes>
+              <signatures>
+@defaultMessage Use the injected io.cairn.wal.time.Clock, or Stopwatch to time the work of a thread
+java.lang.System#currentTimeMillis()
+java.lang.System#nanoTime()
+java.time.Clock#system(**)
+java.time.Clock#systemDefaultZone()
+java.time.Clock#systemUTC()
+java.time.Instant#now()
+java.time.InstantSource#system()
+java.time.LocalDate#now(**)
+java.time.LocalDateTime#now(**)
+java.time.LocalTime#now(**)
+java.time.OffsetDateTime#now(**)
+java.time.ZonedDateTime#now(**)
+java.util.Calendar#getInstance(**)
+java.util.Date#&lt;init&gt;()
+              </signatures>
+            </configuration>
+          </execution>
+          <execution>
             <id>system-out</id>
             <phase>process-classes</phase>
             <goals>

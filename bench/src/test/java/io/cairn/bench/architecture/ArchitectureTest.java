@@ -14,7 +14,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.Location;
-import java.time.Instant;
+import io.cairn.wal.time.Clock;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -440,18 +440,30 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
+    /** The build forbids direct reads of the system clocks, and this closes the way around that rule. */
     @Test
-    void logAndReplicationAskForTheTimeAndForChance() {
+    void onlyEntryPointsNameTheSystemClock() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackages(Module.BENCH.packages(), "io.cairn.wal.time")
+                .and()
+                .haveNameNotMatching(".*\\.(Server|BackupTool|LogCommand.*|EngineOptions|EngineSettings)")
+                .and()
+                .haveNameNotMatching(".*\\.(RestoredData|FileCommands)") // for tools that run without a server
+                .and()
+                .haveNameNotMatching(".*\\.Certificates") // must agree with the TLS providers
+                .should()
+                .accessField(Clock.class, "SYSTEM")
+                .because("a node has one clock, which tests replace")
+                .check(CLASSES);
+    }
+
+    @Test
+    void walAndReplicationNeitherSleepNorCreateRandomness() {
         noClasses()
                 .that()
                 .resideInAnyPackage(Module.WAL.packages(), Module.REPLICATION.packages())
                 .should()
-                .callMethod(System.class, "currentTimeMillis")
-                .orShould()
-                .callMethod(System.class, "nanoTime")
-                .orShould()
-                .callMethod(Instant.class, "now")
-                .orShould()
                 .callMethod(Math.class, "random")
                 .orShould()
                 .callMethod(Thread.class, "sleep", long.class)

@@ -17,7 +17,23 @@ import java.time.temporal.ChronoUnit;
  */
 public interface Clock {
     /** The clocks of the operating system. Only the entry point of a program names it; other code is given a clock. */
-    Clock SYSTEM = new SystemClock();
+    Clock SYSTEM = new Clock() {
+        @Override
+        public long wallMillis() {
+            return System.currentTimeMillis();
+        }
+
+        @Override
+        public long wallMicros() {
+            Instant now = Instant.now();
+            return now.getEpochSecond() * 1_000_000 + now.getNano() / 1000;
+        }
+
+        @Override
+        public long monotonicNanos() {
+            return Stopwatch.nanos();
+        }
+    };
 
     /** The wall time in Unix milliseconds. */
     long wallMillis();

@@ -1,5 +1,7 @@
 package io.cairn.wal.time;
 
+import java.util.concurrent.TimeUnit;
+
 /**
  * Measures how long a thread really works or waits: time slices, lock waits, I/O pacing, latency statistics and the
  * rate of log messages. These must not follow a simulated {@link Clock}, because the thread runs and parks in real
@@ -8,10 +10,13 @@ package io.cairn.wal.time;
  * <p><i>Thread-safe.</i>
  */
 public final class Stopwatch {
+    /** Makes the readings start at ten years, which is far from both zero and any wall time. */
+    private static final long OFFSET_NANOS = TimeUnit.DAYS.toNanos(3650) - System.nanoTime();
+
     private Stopwatch() {}
 
     /** A monotonic reading in nanoseconds. Only the difference between two readings has a meaning. */
     public static long nanos() {
-        return SystemClock.nanos();
+        return System.nanoTime() + OFFSET_NANOS;
     }
 }
