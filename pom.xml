@@ -58,6 +58,8 @@
     <rocksdb.version>11.8.1</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
 
+    <!-- bin/cairn-test runs the lints in another build directory, at the same time as the tests. -->
+    <cairn.build>target</cairn.build>
     <!-- The quick profile compiles to another directory, so that a full build still checks every class. -->
     <cairn.classes>classes</cairn.classes>
 
@@ -73,10 +75,18 @@
     <cairn.test.jdk/>
     <cairn.lint.jdk/>
     <cairn.test.heap>-Xmx1g</cairn.test.heap>
-    <!-- Test JVMs are short-lived and share few cores: the optimizing compiler costs them more than it gains. -->
-    <cairn.test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:+UseSerialGC</cairn.test.jit>
+    <!--
+      The options of test JVMs and their child JVMs. They are short-lived and share few cores, so the optimizing compiler
+      costs more than it gains. Tests with the tag "production" get the options of the launcher instead.
+    -->
+    <cairn.test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:+UseSerialGC -Dio.netty.jfr.enabled=false</cairn.test.jit>
+    <cairn.test.jit.production>-XX:+UseParallelGC -XX:-UseAdaptiveSizePolicy -XX:MaxTenuringThreshold=2 -XX:-UseGCOverheadLimit -XX:+ExitOnOutOfMemoryError -XX:+PerfDisableSharedMem -XX:InlineSmallCode=500 -XX:FreqInlineSize=100 -Dfile.encoding=UTF-8 -Dio.netty.tryReflectionSetAccessible=true -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.samplingInterval=8192 --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED ${cairn.test.jdk}</cairn.test.jit.production>
+    <cairn.test.options>${cairn.test.jdk} ${cairn.test.heap} -Djava.library.path=${maven.multiModuleProjectDirectory}/engine/target/native -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} -Dfile.encoding=UTF-8</cairn.test.options>
+    <!-- JUnit tag expressions that select the unit and the integration tests. -->
+    <cairn.test.unit>any() | none()</cairn.test.unit>
+    <cairn.test.integration>any() | none()</cairn.test.integration>
     <!-- Parallel JVMs for integration tests, which spend most of their time waiting for processes and timeouts. -->
-    <cairn.test.forks>4</cairn.test.forks>
+    <cairn.test.forks>5</cairn.test.forks>
     <!-- Skipping the tests skips both unit and integration tests. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
@@ -377,6 +387,7 @@
   </dependencies>
 
   <build>
+    <directory>${project.basedir}/${cairn.build}</directory>
     <outputDirectory>${project.build.directory}/${cairn.classes}</outputDirectory>
     <testOutputDirectory>${project.build.directory}/test-${cairn.classes}</testOutputDirectory>
     <!-- Each class directory has its own jars, because a jar built from the other one would look up to date. -->
@@ -462,15 +473,23 @@
             <environmentVariables>
               <CAIRN_TEST_JAVA>${java.home}/bin/java</CAIRN_TEST_JAVA>
             </environmentVariables>
-            <argLine>@{argLine} ${cairn.test.jdk} ${cairn.test.heap} ${cairn.test.jit} -Djava.library.path=${maven.multiModuleProjectDirectory}/engine/target/native -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} -Dfile.encoding=UTF-8</argLine>
+            <argLine>@{argLine} ${cairn.test.options} ${cairn.test.jit}</argLine>
+            <groups>(${cairn.test.integration}) &amp; !production</groups>
             <systemPropertyVariables>
-              <cairn.fork>${surefire.forkNumber}</cairn.fork>
+              <cairn.child.options>${cairn.test.jit}</cairn.child.options>
+              <!-- Maven drops a value that is only this placeholder. -->
+              <cairn.fork>0x${surefire.forkNumber}</cairn.fork>
               <cairn.long>${cairn.long}</cairn.long>
               <cairn.root>${maven.multiModuleProjectDirectory}</cairn.root>
               <java.io.tmpdir>${project.build.directory}/tmp</java.io.tmpdir>
             </systemPropertyVariables>
+            <!-- In this order the long crash tests start early, and short tests come last. Methods keep JUnit's order. -->
+            <runOrder>alphabetical</runOrder>
             <properties>
-              <configurationParameters>${cairn.junit}</configurationParameters>
+              <configurationParameters>
+                ${cairn.junit}
+                junit.jupiter.testmethod.order.default=
+              </configurationParameters>
             </properties>
             <forkCount>${cairn.test.forks}</forkCount>
             <forkedProcessTimeoutInSeconds>${cairn.test.seconds}</forkedProcessTimeoutInSeconds>
@@ -706,7 +725,8 @@ java.util.Date#&lt;init&gt;()
           <environmentVariables>
             <CAIRN_TEST_JAVA>${java.home}/bin/java</CAIRN_TEST_JAVA>
           </environmentVariables>
-          <argLine>@{argLine} ${cairn.test.jdk} ${cairn.test.heap} ${cairn.test.jit} -Djava.library.path=${maven.multiModuleProjectDirectory}/engine/target/native -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} -Dfile.encoding=UTF-8</argLine>
+          <argLine>@{argLine} ${cairn.test.options} ${cairn.test.jit}</argLine>
+          <groups>${cairn.test.unit}</groups>
           <systemPropertyVariables>
             <cairn.long>${cairn.long}</cairn.long>
             <cairn.root>${maven.multiModuleProjectDirectory}</cairn.root>

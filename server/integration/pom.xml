@@ -97,6 +97,26 @@
           </execution>
         </executions>
       </plugin>
+      <!-- The tests with the tag "production" run here, with the JVM options of the launcher. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>production</id>
+            <goals>
+              <goal>integration-test</goal>
+            </goals>
+            <configuration>
+              <argLine>@{argLine} ${cairn.test.options} ${cairn.test.jit.production}</argLine>
+              <groups>(${cairn.test.integration}) &amp; production</groups>
+              <systemPropertyVariables>
+                <cairn.child.options>${cairn.test.jit.production}</cairn.child.options>
+              </systemPropertyVariables>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

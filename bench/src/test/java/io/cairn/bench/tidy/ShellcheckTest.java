@@ -3,6 +3,7 @@ package io.cairn.bench.tidy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.wal.simulation.InstalledProgram;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -28,7 +29,7 @@ class ShellcheckTest {
                 scripts.containsAll(List.of("bin/cairn-server", "bin/.launch", "packaging/debian/postinst", ".ci/run")),
                 "scripts are missing from " + scripts);
 
-        List<String> command = new ArrayList<>(List.of("shellcheck", "-x", "--format=gcc"));
+        List<String> command = new ArrayList<>(List.of(InstalledProgram.require("shellcheck"), "-x", "--format=gcc"));
         command.addAll(scripts);
         Process process = new ProcessBuilder(command)
                 .directory(ROOT.toFile())

@@ -24,13 +24,10 @@ public final class PeerProgram {
         this.name = name;
     }
 
-    /** Returns its path. If it is missing, the test fails in CI and is skipped with the reason elsewhere. */
+    /** Returns its path. If it is missing, the test is skipped with the reason. */
     public synchronized String path() throws IOException {
         if (path == null && missing == null) {
             find();
-        }
-        if (path == null && Boolean.parseBoolean(System.getenv("CI"))) {
-            throw new AssertionError(missing);
         }
         return path != null ? path : abort(missing);
     }

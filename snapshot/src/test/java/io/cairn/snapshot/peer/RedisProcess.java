@@ -1,5 +1,6 @@
 package io.cairn.snapshot.peer;
 
+import io.cairn.wal.simulation.InstalledProgram;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -54,7 +55,7 @@ public final class RedisProcess implements AutoCloseable {
             int port = FreePort.find();
             Path log = directory.resolve("redis-" + port + ".log");
             List<String> given = new ArrayList<>(List.of(options));
-            List<String> command = new ArrayList<>(List.of(program));
+            List<String> command = new ArrayList<>(List.of(InstalledProgram.require(program)));
             if (!given.isEmpty() && !given.get(0).startsWith("--")) {
                 command.add(given.remove(0));
             }

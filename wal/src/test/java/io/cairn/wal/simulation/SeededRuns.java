@@ -11,6 +11,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContext;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContextProvider;
+import org.opentest4j.TestAbortedException;
 
 /** Makes the runs of a {@link Seeded} test. */
 final class SeededRuns implements TestTemplateInvocationContextProvider {
@@ -43,7 +44,8 @@ final class SeededRuns implements TestTemplateInvocationContextProvider {
     }
 
     private static int declaredRuns(Seeded seeded) {
-        return Boolean.getBoolean("cairn.long") ? seeded.longRuns() : seeded.runs();
+        int runs = Boolean.getBoolean("cairn.long") ? seeded.longRuns() : seeded.runs();
+        return Math.min(runs, Integer.getInteger("cairn.runs.max", runs));
     }
 
     private record Run(long seed)
@@ -70,6 +72,9 @@ final class SeededRuns implements TestTemplateInvocationContextProvider {
 
         @Override
         public void handleTestExecutionException(ExtensionContext context, Throwable failure) {
+            if (failure instanceof TestAbortedException skipped) {
+                throw skipped;
+            }
             throw new AssertionError("-Dseed=" + seed + " repeats this: " + failure, failure);
         }
     }

@@ -72,7 +72,7 @@ final class FollowedPeersIT {
             load.run(theirs, COMMANDS);
             int port = FreePort.find();
             Process ours = new ProcessBuilder(JavaCommand.of(
-                            List.of("-XX:+UseSerialGC"),
+                            List.of(),
                             Cairn.class.getName(),
                             List.of(
                                     "backup",

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that a killed restore resumes or restarts when it is run again, and that no server starts on its partial
  * output.
  */
+@Tag("smoke")
 final class InterruptedRestoreIT {
     private static final int COUNTS = 300_000;
     private static final int AT_ONCE = 5_000;
@@ -79,7 +81,7 @@ final class InterruptedRestoreIT {
 
     private void killWhen(Path restored, Await.Condition condition) throws IOException, InterruptedException {
         Process process = new ProcessBuilder(JavaCommand.of(
-                        List.of("-XX:+UseSerialGC"),
+                        List.of(),
                         Cairn.class.getName(),
                         List.of("backup", "restore", path.resolve("archive").toString(), restored.toString())))
                 .redirectErrorStream(true)

@@ -19,12 +19,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Kills a replica while it receives a snapshot, installs a snapshot, applies the stream, or has unapplied records in
  * its WAL. Each time it must restart with either its previous data or everything that it received, and then catch up.
  */
+@Tag("smoke")
 class ReplicaCrashIT {
     private static final int OLD_KEYS = 50;
     private static final List<Step> STEPS = List.of(

@@ -54,7 +54,7 @@ final class ServerChild implements AutoCloseable {
     private static ServerChild start(
             Path directory, Path log, @Nullable Step step, long passage, CrashChild.Way way, List<String> directives)
             throws IOException {
-        List<String> flags = new ArrayList<>(List.of("-XX:+UseSerialGC"));
+        List<String> flags = new ArrayList<>();
         flags.add("-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
         if (step != null) {
             flags.add("-Dcrash.step=" + step);

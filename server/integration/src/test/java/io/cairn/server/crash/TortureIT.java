@@ -22,6 +22,7 @@ import java.util.SplittableRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
  * After each restart, all acknowledged writes are present, none is partially applied, and a replica that was in sync
  * resumes without a full resync.
  */
+@Tag("production")
 class TortureIT {
     private static final Logger LOG = LoggerFactory.getLogger(TortureIT.class);
     private static final int LIVES = 4;

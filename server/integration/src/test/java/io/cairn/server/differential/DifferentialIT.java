@@ -11,8 +11,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("production")
 final class DifferentialIT {
     private static final int ROUNDS = 5;
     private static final int COMMANDS = 4000;

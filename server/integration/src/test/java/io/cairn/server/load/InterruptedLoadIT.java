@@ -97,7 +97,7 @@ final class InterruptedLoadIT {
         List<String> arguments = new ArrayList<>(List.of(
                 "load", "--dir", data.toString(), "--config", directory.resolve("conf") + "", "--keep-millis", "0"));
         Stream.of(files).map(Path::toString).forEach(arguments::add);
-        List<String> command = JavaCommand.of(List.of("-XX:+UseSerialGC"), Cairn.class.getName(), arguments);
+        List<String> command = JavaCommand.of(List.of(), Cairn.class.getName(), arguments);
         File to = log.toFile();
         return new ProcessBuilder(command)
                 .redirectErrorStream(true)

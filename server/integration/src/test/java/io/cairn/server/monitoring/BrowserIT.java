@@ -2,12 +2,11 @@ package io.cairn.server.monitoring;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.peer.FreePort;
 import io.cairn.snapshot.peer.RespClient;
-import java.io.File;
+import io.cairn.wal.simulation.InstalledProgram;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,18 +34,9 @@ final class BrowserIT {
     @TempDir
     private Path directory;
 
-    private static boolean isInstalled() {
-        for (String path : System.getenv("PATH").split(File.pathSeparator)) {
-            if (Files.isExecutable(Path.of(path, "chromium"))) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     @Test
     void drawsTheLastHourAndRunsNothingThatUsersWrote() throws Exception {
-        assumeTrue(isInstalled(), "chromium is not installed");
+        InstalledProgram.require("chromium");
         int metrics = FreePort.find();
         try (RunningServer server = RunningServer.start(
                         "--metrics-port", Integer.toString(metrics), "--slowlog-log-slower-than", "0");

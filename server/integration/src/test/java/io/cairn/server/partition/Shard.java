@@ -95,7 +95,7 @@ final class Shard implements AutoCloseable {
                 Files.write(directory.resolve("host" + host + ".conf"), lines).toString();
         List<String> command = new ArrayList<>(
                 isCairn
-                        ? JavaCommand.of(List.of("-XX:+UseSerialGC"), "io.cairn.server.Main", List.of(file))
+                        ? JavaCommand.of(List.of(), "io.cairn.server.Main", List.of(file))
                         : List.of(PeerServer.REDIS_8_6.program(), file));
         if (isSentinel) {
             command.add("--sentinel");

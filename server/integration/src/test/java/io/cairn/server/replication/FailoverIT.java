@@ -12,9 +12,11 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests FAILOVER under write load. Either server may be a real Redis. */
+@Tag("smoke")
 class FailoverIT {
     private static final String LOCAL = "127.0.0.1";
 

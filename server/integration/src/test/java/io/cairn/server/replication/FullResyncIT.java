@@ -12,10 +12,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how a full resync in chunks treats the primary's clients, and the guarantee of synchronous replication. */
+@Tag("smoke")
 class FullResyncIT {
     private static final int KEYS = 300;
 

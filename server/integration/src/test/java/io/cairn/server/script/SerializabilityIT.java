@@ -18,6 +18,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
  * {@code n:client:version}, renames {@code at:client:version} and increments {@code v:client}. A read therefore yields either the versions of all
  * clients or, from a key count, their sum. That sum is the position of the read in any serial order, so the history can be checked without a search.
  */
+@Tag("production")
 final class SerializabilityIT {
     private static final int CLIENTS = 4;
     private static final int CALLS = 100;

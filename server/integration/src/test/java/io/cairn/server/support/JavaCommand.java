@@ -12,6 +12,8 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /**
  * Builds the command line of a child JVM that has the class path of this one.
@@ -24,6 +26,16 @@ public final class JavaCommand {
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
     private static final String TRAINING_RUN = "io.cairn.server.CdsTrainingRun";
 
+    /** The build passes the compiler and collector options of this JVM, which differ for the tag "production". */
+    private static final List<String> OPTIONS = Arrays.stream(
+                    System.getProperty("cairn.child.options", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC")
+                            .split("\\s+"))
+            .filter(option -> !option.isEmpty())
+            .toList();
+
+    private static final Predicate<String> COLLECTOR =
+            Pattern.compile("-XX:\\+Use\\w+GC").asMatchPredicate();
+
     /** An archive covers only the jars at the front of the class path, so the directories come last. */
     private static final List<String> CLASS_PATH = Arrays.stream(
                     System.getProperty("java.class.path", "").split(File.pathSeparator))
@@ -31,11 +43,18 @@ public final class JavaCommand {
             .sorted(Comparator.comparing(entry -> !entry.endsWith(".jar")))
             .toList();
 
+    /** Linking the archived classes saves another quarter, but a JVM that opens modules cannot use such an archive. */
+    private static final boolean IS_LINKED =
+            Runtime.version().feature() >= 25 && OPTIONS.stream().noneMatch(option -> option.startsWith("--add-opens"));
+
     private static final Path ARCHIVE = archive();
 
     private JavaCommand() {}
 
-    /** Returns the command that runs {@code mainClass}, with {@code flags} as further JVM options. */
+    /**
+     * Returns the command that runs {@code mainClass}, with {@code flags} as further JVM options. A garbage collector among them
+     * replaces the default one.
+     */
     public static List<String> of(List<String> flags, String mainClass, List<String> arguments) {
         List<String> all = new ArrayList<>(List.of("-XX:SharedArchiveFile=" + ARCHIVE, "-Xlog:cds*=off"));
         all.addAll(flags);
@@ -44,7 +63,10 @@ public final class JavaCommand {
 
     private static List<String> withoutArchive(List<String> flags, String mainClass, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of(JAVA, "-Xmx256m"));
-        command.add("-XX:TieredStopAtLevel=1"); // The process is too short-lived for the optimizing compiler.
+        boolean hasCollector = flags.stream().anyMatch(COLLECTOR);
+        OPTIONS.stream()
+                .filter(option -> !hasCollector || !COLLECTOR.test(option))
+                .forEach(command::add);
         command.add("-Djava.library.path=" + System.getProperty("java.library.path", ""));
         command.add("-Djdk.net.hosts.file=" + System.getProperty("jdk.net.hosts.file", "/dev/null"));
         command.addAll(flags);
@@ -58,7 +80,8 @@ public final class JavaCommand {
                 CLASS_PATH.stream().filter(entry -> entry.endsWith(".jar")).toList();
         List<Long> versions =
                 jars.stream().map(jar -> new File(jar).lastModified()).toList();
-        Path directory = Path.of(System.getProperty("java.io.tmpdir"), "classes-" + Objects.hash(JAVA, jars, versions));
+        Path directory = Path.of(
+                System.getProperty("java.io.tmpdir"), "classes-" + Objects.hash(JAVA, jars, versions, IS_LINKED));
         Path archive = directory.resolve("classes.jsa");
         try (FileChannel lock = FileChannel.open(
                 Files.createDirectories(directory).resolve("lock"),
@@ -70,15 +93,13 @@ public final class JavaCommand {
                 Path unfinished = directory.resolve("classes.tmp");
                 String data = Files.createTempDirectory(directory, "data").toString();
                 run(directory, withoutArchive(List.of("-XX:DumpLoadedClassList=" + list), TRAINING_RUN, List.of(data)));
-                run(
-                        directory,
-                        List.of(
-                                JAVA,
-                                "-Xshare:dump",
-                                "-XX:SharedClassListFile=" + list,
-                                "-XX:SharedArchiveFile=" + unfinished,
-                                "-cp",
-                                String.join(File.pathSeparator, jars)));
+                List<String> dump = new ArrayList<>(List.of(JAVA, "-Xshare:dump", "-XX:SharedClassListFile=" + list));
+                if (IS_LINKED) {
+                    dump.add("-XX:+AOTClassLinking");
+                }
+                dump.addAll(
+                        List.of("-XX:SharedArchiveFile=" + unfinished, "-cp", String.join(File.pathSeparator, jars)));
+                run(directory, dump);
                 Files.move(unfinished, archive);
             }
             return archive;

@@ -2,6 +2,7 @@ package io.cairn.server.tls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.wal.simulation.InstalledProgram;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +26,7 @@ record OpenSslFiles(Path directory) {
 
     /** The arguments are separated by spaces. */
     Result attempt(String arguments, String input) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of("openssl"));
+        List<String> command = new ArrayList<>(List.of(InstalledProgram.require("openssl")));
         command.addAll(List.of(arguments.strip().split(" +")));
         Process process = new ProcessBuilder(command)
                 .directory(directory.toFile())

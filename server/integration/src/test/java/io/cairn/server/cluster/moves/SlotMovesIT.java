@@ -11,9 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests atomic slot migration between two nodes: the data arrives unchanged, and active clients are redirected. */
+@Tag("smoke")
 class SlotMovesIT {
     private static final int MANY = 100_000;
     private static final long FAR_MILLIS = 4_000_000_000_000L;

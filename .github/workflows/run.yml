@@ -1,0 +1,48 @@
+name: Run tests
+
+# The environment that the other workflows share.
+on:
+  workflow_call:
+    inputs:
+      command:
+        required: true
+        type: string
+
+permissions:
+  contents: read
+
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    # The tests take some of their peers from Debian's archive, and install the Debian package.
+    container:
+      image: debian:12
+      options: --init --privileged # PartitionIT creates network namespaces.
+    timeout-minutes: 120
+    steps:
+      # Without git the checkout has no commit, from which the packages take their version.
+      - name: Install git
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates curl git
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+      - uses: actions/cache@v4
+        with:
+          path: /root/.m2/repository
+          key: maven-${{ hashFiles('**/pom.xml') }}
+          restore-keys: maven-
+      # bin/cairn-peers fetches the reference servers and the S3 server with it.
+      - name: Install micromamba
+        run: |
+          apt-get install -y --no-install-recommends bzip2
+          curl -fsSL https://micro.mamba.pm/api/micromamba/linux-64/2.3.2 | tar -xj -C /usr/local bin/micromamba
+      - run: ${{ inputs.command }}
+      - name: Upload the test reports
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-reports
+          path: |
+            **/target/*-reports/
+            target/lint.log

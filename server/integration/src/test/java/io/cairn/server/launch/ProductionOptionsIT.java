@@ -1,0 +1,39 @@
+package io.cairn.server.launch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.cairn.server.support.JavaCommand;
+import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Checks that the tests with the tag {@code production} get the launcher's JVM options, which pom.xml repeats. */
+@Tag("production")
+@Tag("smoke")
+final class ProductionOptionsIT {
+    @Test
+    void testJvmHasTheOptionsOfTheLauncher() {
+        assertProductionOptions(ManagementFactory.getRuntimeMXBean().getInputArguments());
+    }
+
+    @Test
+    void childJvmsHaveTheOptionsOfTheLauncher() {
+        assertProductionOptions(JavaCommand.of(List.of(), "Main", List.of()));
+    }
+
+    private static void assertProductionOptions(List<String> actual) {
+        // With an explicit heap size, the launcher leaves the size of the young generation to the JVM.
+        JvmOptions launcher = JvmOptions.of(Runtime.version().feature(), "-Xmx1g");
+        List<String> missing = new ArrayList<>(launcher.common(System.getProperty("java.library.path")));
+        missing.addAll(launcher.opens());
+        missing.addAll(launcher.collector(4L << 30));
+        missing.removeAll(actual);
+        assertEquals(List.of(), missing, "options are missing from cairn.test.jit.production in pom.xml");
+        assertEquals(
+                List.of(),
+                actual.stream().filter(option -> option.contains("Tiered")).toList(),
+                "the optimizing compiler is restricted");
+    }
+}
