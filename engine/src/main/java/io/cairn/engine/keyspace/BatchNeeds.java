@@ -19,15 +19,6 @@ public final class BatchNeeds {
     /** The most rows that an atomic unit may visit on an event loop. More would take too long even in memory. */
     public static final int ROWS_ON_LOOP_MAX = 8192;
 
-    /** The heap overhead of one uncommitted change: the new value, its undo record and its table entries. */
-    private static final int CHANGE_BYTES = 105;
-
-    /** The additional heap overhead of a changed key, which usually includes a command to log. */
-    private static final int KEY_BYTES = 255;
-
-    /** The heap overhead of an in-place edit: the edit and its undo record. */
-    private static final int EDIT_BYTES = 40;
-
     /** A large row is on the heap twice: as it was read, and as the part that the command extracts. */
     private static final int ROW_COPIES = 2;
 
@@ -79,25 +70,17 @@ public final class BatchNeeds {
     /** Counts an element row that is set or deleted, both as a visited row and as a change. */
     void countRowChange(byte[] key, byte[] row) {
         countRow();
-        count(rowChangeBytes(key, row));
-    }
-
-    static long rowChangeBytes(byte[] key, byte[] row) {
-        return changeBytes(key.length + (long) row.length);
+        count(ChangeBytes.ofRow(key, row));
     }
 
     /** Counts an in-place edit of a row. */
     void countEdit() {
-        count(EDIT_BYTES);
+        count(ChangeBytes.EDIT);
     }
 
     /** Counts a key that is set or deleted. */
     void countKeyChange(byte[] key, byte @Nullable [] row) {
-        count(keyChangeBytes(key, row));
-    }
-
-    static long keyChangeBytes(byte[] key, byte @Nullable [] row) {
-        return changeBytes(KEY_BYTES + key.length + (row == null ? 0L : row.length));
+        count(ChangeBytes.ofKey(key, row));
     }
 
     /**
@@ -105,7 +88,7 @@ public final class BatchNeeds {
      * is logged, so its overhead remains counted.
      */
     void countSuperseded(long bytes) {
-        count(-Math.max(0, bytes - KEY_BYTES));
+        count(-Math.max(0, bytes - ChangeBytes.KEY));
     }
 
     /** Counts the stored row of a key that is loaded for writing. The batch keeps it even after a rollback. */
@@ -124,11 +107,6 @@ public final class BatchNeeds {
             bytes += arg.length;
         }
         count(bytes);
-    }
-
-    /** A large value counts only in part, because the command that supplies it has already reserved it. */
-    private static long changeBytes(long bytes) {
-        return CHANGE_BYTES + Math.min(bytes, SMALL_BYTES);
     }
 
     /**

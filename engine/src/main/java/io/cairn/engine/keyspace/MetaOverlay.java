@@ -94,7 +94,7 @@ final class MetaOverlay {
 
         @Override
         public long countedBytes(int index, @Nullable Object value) {
-            return BatchNeeds.keyChangeBytes(key, (byte[]) value);
+            return ChangeBytes.ofKey(key, (byte[]) value);
         }
 
         boolean touched() {

@@ -145,7 +145,7 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
 
     @Override
     public long countedBytes(int entry, @Nullable Object value) {
-        return value instanceof byte[] row ? BatchNeeds.rowChangeBytes(changes.key(entry), row) : 0;
+        return value instanceof byte[] row ? ChangeBytes.ofRow(changes.key(entry), row) : 0;
     }
 
     private void grow() {
