@@ -20,14 +20,14 @@ groups:
 
       # Everything that the status page lists under "Problems", unless it has its own alert.
       - alert: CairnProblem
-        expr: cairn_problem{severity="critical", problem!~"too_few_replicas|replica_differs"} == 1
+        expr: cairn_problem{severity="critical", problem!~"too_few_replicas|replica_differs|corrupt_data"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.problem }}"
           description: "Clients are getting errors, or data is at risk. See the status page at the same address."
       - alert: CairnProblem
-        expr: cairn_problem{severity="warning", problem!="certificate_expiring"} == 1
+        expr: cairn_problem{severity="warning", problem!~"certificate_expiring|corrupt_wal"} == 1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -77,6 +77,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} closed connections because replicas did not acknowledge a write"
           description: "These clients do not know whether their writes took effect. Check the disks and the network of the replicas."
+
+      - alert: CairnCorruption
+        expr: cairn_corrupt_files + cairn_corrupt_wal_segments > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has a file that fails its checksum"
+          description: "corrupt_detail in INFO persistence names the file. Check the disk, and repair the node as docs/operations.md describes."
 
       - alert: CairnReplicaDiffers
         expr: cairn_replica_check_different_replicas > 0

@@ -84,7 +84,7 @@ public final class Engine implements Closeable {
         this.history = new ReplicationHistory(data, options, active, control, executor, applier);
         this.replacer = new KeyspaceReplacer(data, options, context, active, executor, applier);
         this.evictor = new Evictor(context);
-        this.janitor = new Janitor(active, evictor, context, options);
+        this.janitor = new Janitor(data, active, evictor, context, options);
         this.reopener = new StorageReopener(active, replacer, options.clock());
     }
 

@@ -136,12 +136,13 @@ public final class Replication {
 
     /**
      * Implements REPLICAOF host port. Returns false if that node is already the primary. Requests a full resync if the
-     * stream contained a command that cannot be applied here, or one that failed and was skipped.
+     * stream contained a command that cannot be applied here, or one that failed and was skipped, or if a data file is corrupt.
      */
     public boolean follow(String host, int port) {
         ReplicaLink current = link;
         boolean forceFullResync = engine.applier().stopped() != null
-                || engine.keyspace().divergence().first() != null;
+                || engine.keyspace().divergence().first() != null
+                || !engine.keyspace().store().corruption().files().isEmpty();
         if (!forceFullResync && current != null && current.isTo(host, port)) {
             return false;
         }

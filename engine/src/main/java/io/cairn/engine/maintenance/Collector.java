@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.Step;
 import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.ReadOptions;
@@ -13,6 +14,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.SkippingCursor;
 import io.cairn.engine.rows.SplitRow;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -21,6 +23,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Garbage-collects the rows of dropped collection versions and flushed databases. The commands that drop them only
@@ -32,12 +36,15 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the garbage thread.</i>
  */
 public final class Collector {
+    private static final Logger LOG = LoggerFactory.getLogger(Collector.class);
     private static final int MARKS_PER_RUN = 128;
     private static final int ROWS_SINGLY = 512;
     private static final long BYTES_SINGLY = 8 << 20;
     private static final int KEYS_PER_BATCH = 1024;
     private static final long KEY_BYTES_PER_BATCH = LargeRows.THRESHOLD_BYTES;
     private static final long BYTES_RECLAIMED = 128 << 20;
+
+    private static final long LEFT_IN_PLACE = -1;
 
     private record Key(byte[] metaKey, byte[] row) {}
 
@@ -99,8 +106,8 @@ public final class Collector {
         List<byte[]> marks = new ArrayList<>();
         byte[] from = {kind};
         byte[] to = {(byte) (kind + 1)};
-        try (RowCursor cursor = keyspace.store().cursor(Family.SYSTEM, from, to, ReadOptions.DISK)) {
-            for (cursor.seekToFirst(); cursor.valid() && marks.size() < max; cursor.next()) {
+        try (SkippingCursor cursor = SkippingCursor.over(keyspace.store(), Family.SYSTEM, from, to)) {
+            for (; cursor.valid() && marks.size() < max; cursor.next()) {
                 marks.add(cursor.key());
             }
         }
@@ -119,8 +126,7 @@ public final class Collector {
             List<RowRange> large = new ArrayList<>();
             for (int i = 0; i < marks.size() && !batch.isFull(); i++) {
                 long version = version(marks.get(i));
-                bytes.add(deleteVersion(keyspace.store(), Family.ROWS, version, batch, large));
-                deleteVersion(keyspace.store(), Family.SCORES, version, batch, large);
+                bytes.add(deleteVersion(keyspace.store(), version, batch, large));
                 batch.ends(version);
                 batch.delete(Family.SYSTEM, marks.get(i));
             }
@@ -139,6 +145,9 @@ public final class Collector {
     private void reclaim(RowStore store, List<byte[]> marks, List<Long> bytes) {
         for (int i = 0; i < bytes.size(); i++) {
             long version = version(marks.get(i));
+            if (bytes.get(i) == LEFT_IN_PLACE) {
+                continue;
+            }
             if (store != collected || version != end || collectedBytes >= BYTES_RECLAIMED) {
                 reclaimCollected();
                 collected = store;
@@ -166,6 +175,21 @@ public final class Collector {
 
     private static long version(byte[] mark) {
         return ByteBuffer.wrap(mark).getLong(1);
+    }
+
+    /**
+     * Deletes a version and returns a lower bound on its size, or {@link #LEFT_IN_PLACE} if its rows are corrupt. A
+     * tombstone on those would lead a compaction to the corrupt block, which stops all writes.
+     */
+    private static long deleteVersion(RowStore store, long version, RowBatch batch, List<RowRange> large) {
+        try {
+            long bytes = deleteVersion(store, Family.ROWS, version, batch, large);
+            deleteVersion(store, Family.SCORES, version, batch, large);
+            return bytes;
+        } catch (CorruptStoreException e) {
+            LOG.warn("leaving the rows of a deleted collection in place because they are corrupt version={}", version);
+            return LEFT_IN_PLACE;
+        }
     }
 
     /**
@@ -235,7 +259,7 @@ public final class Collector {
         return true;
     }
 
-    /** Returns the meta rows of a namespace, or null if they are too many or their keys too long. */
+    /** Returns the meta rows of a namespace, or null if they are too many, too long or corrupt. */
     private static @Nullable List<Key> few(Keyspace keyspace, int namespace, int max, long maxKeyBytes) {
         long keyBytes = 0;
         List<Key> rows = new ArrayList<>();
@@ -250,6 +274,8 @@ public final class Collector {
                 }
                 rows.add(new Key(key, cursor.value()));
             }
+        } catch (CorruptStoreException e) {
+            return null; // a range deletion needs no keys
         }
         return rows;
     }
@@ -271,9 +297,8 @@ public final class Collector {
         byte[] from = SystemRows.namespaceStart(namespace);
         byte[] to = SystemRows.namespaceStart(namespace + 1);
         byte[] reached = Objects.requireNonNull(keyspace.store().get(Family.SYSTEM, mark, ReadOptions.DISK));
-        try (RowCursor cursor =
-                keyspace.store().cursor(Family.META, reached.length == 0 ? from : reached, to, ReadOptions.DISK)) {
-            cursor.seekToFirst();
+        try (SkippingCursor cursor =
+                SkippingCursor.over(keyspace.store(), Family.META, reached.length == 0 ? from : reached, to)) {
             if (cursor.valid()) {
                 keyspace.maintain(batch -> collectKeys(cursor, mark, batch));
                 return;
@@ -284,7 +309,7 @@ public final class Collector {
         keyspace.store().reclaim(Family.META, from, to, 0);
     }
 
-    private static void collectKeys(RowCursor cursor, byte[] mark, RowBatch batch) {
+    private static void collectKeys(SkippingCursor cursor, byte[] mark, RowBatch batch) {
         byte[] resumeKey = SystemRows.EMPTY;
         for (int seen = 0; cursor.valid() && seen < KEYS_PER_BATCH && !batch.isFull(); seen++, cursor.next()) {
             collectKey(cursor.key(), cursor.value(), batch);

@@ -7,8 +7,9 @@ import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Event;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.SkippingCursor;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.hash.Hashes;
 import io.cairn.wal.time.Stopwatch;
@@ -38,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  * so expired keys never greatly outnumber live ones.
  *
  * <p>An index entry is only a hint. The key is checked again under its stripe, and a locked key is left for the next
- * pass. Entries for keys that no longer exist or expire later (after a flush, or from an older row) are dropped.
+ * pass. Entries for keys that no longer exist or expire later (after a flush, or from an older row) are dropped. Keys and entries
+ * in corrupt blocks are skipped.
  *
  * <p><i>Thread-safe.</i> Only the janitor calls {@link #runOnce()}.
  */
@@ -51,6 +53,12 @@ final class Expirer {
 
     /** Limits the names of the queued entries, each of which can be as long as thousands of ordinary ones. */
     private static final long MAX_NAME_BYTES = 64L * MAX_LOOKUPS;
+
+    /** The entries of unreadable keys stay in the index, so this many passes do not return to its beginning. */
+    private static final int PASSES_AFTER_CORRUPTION = 50;
+
+    /** Expiry times are not negative. */
+    private static final byte[] INDEX_END = {(byte) 0x80};
 
     private static final long NO_VERSION = -1;
     private static final int KEYS_PER_TURN = 256;
@@ -92,6 +100,7 @@ final class Expirer {
     private boolean isAllLookedUp = true;
     private int fieldsPerBatch = 2048;
     private int fieldsLeft;
+    private int passesToResume;
     private long version = NO_VERSION; // of the hash that the previous batch worked on
 
     Expirer(EngineContext context) {
@@ -175,15 +184,19 @@ final class Expirer {
     private void lookUp(long now) {
         byte[] end = ByteBuffer.allocate(8).putLong(now + 1).array();
         if (isAllLookedUp && keysLeft.get() == 0 && hashes.isEmpty()) {
-            from = SystemRows.EMPTY;
+            if (passesToResume > 0) {
+                passesToResume--;
+            } else {
+                from = SystemRows.EMPTY;
+            }
         }
         if (Arrays.compareUnsigned(from, end) >= 0) {
             isAllLookedUp = true; // also ends a pass that began before the wall clock was set back
             return;
         }
         int seen = 0;
-        try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, from, end)) {
-            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
+        try (SkippingCursor cursor = scan(from, end)) {
+            for (; cursor.valid(); cursor.next()) {
                 byte[] row = cursor.key();
                 if (seen++ == LOOKUPS_PER_ITERATION || nameBytes.get() > MAX_NAME_BYTES) {
                     from = row;
@@ -201,10 +214,18 @@ final class Expirer {
     }
 
     private long firstExpiryFrom(byte[] end) {
-        try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, end, null)) {
-            cursor.seekToFirst();
+        try (SkippingCursor cursor = scan(end, INDEX_END)) {
             return cursor.valid() ? ByteBuffer.wrap(cursor.key()).getLong() : Long.MAX_VALUE;
         }
+    }
+
+    private SkippingCursor scan(byte[] start, byte[] end) {
+        return new SkippingCursor(
+                first -> batch.rows().cursor(Family.EXPIRES, first, end), start, end, (low, high) -> metCorruption());
+    }
+
+    private void metCorruption() {
+        passesToResume = PASSES_AFTER_CORRUPTION;
     }
 
     private void add(ByteBuffer entry) {
@@ -271,6 +292,10 @@ final class Expirer {
                 nameBytes.addAndGet(entry.key().length);
                 keys.add(entry); // leave it to the janitor thread, which may read from disk
                 return;
+            } catch (CorruptStoreException e) {
+                if (deleting == batch) { // the store has recorded the corruption
+                    metCorruption();
+                }
             }
         }
     }
@@ -291,20 +316,30 @@ final class Expirer {
             if (db >= 0 && !batch.tryLock(db, entry.key())) {
                 continue;
             }
-            byte[] row = db < 0 ? null : batch.write(db, entry.key()); // deletes the key if it has expired itself
-            batch.endUnit();
-            if (row == null || MetaRow.fieldsExpireAtMillis(row) != entry.atMillis()) {
-                stale.add(entry);
-            }
-            if (row != null && hasExpiredFields(row, now)) {
-                deleteFields(new DbKey(db, entry.key()), row, now);
-                requeue(entry, batch.readStored(db, entry.key()), now);
+            CommandBatch.Mark mark = batch.mark();
+            try {
+                deleteFields(entry, db, now, stale);
+            } catch (CorruptStoreException e) {
+                batch.rollback(mark);
+                metCorruption();
             }
         }
         if (fieldsLeft <= 0) {
             adapt(Stopwatch.nanos() - startNanos);
         } else if (!batch.wants().isFull()) {
             version = NO_VERSION;
+        }
+    }
+
+    private void deleteFields(ExpiredKey entry, int db, long now, List<ExpiredKey> stale) {
+        byte[] row = db < 0 ? null : batch.write(db, entry.key()); // deletes the key if it has expired itself
+        batch.endUnit();
+        if (row == null || MetaRow.fieldsExpireAtMillis(row) != entry.atMillis()) {
+            stale.add(entry);
+        }
+        if (row != null && hasExpiredFields(row, now)) {
+            deleteFields(new DbKey(db, entry.key()), row, now);
+            requeue(entry, batch.readStored(db, entry.key()), now);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.cairn.engine.maintenance;
 
 import io.cairn.engine.directory.ActiveGeneration;
+import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
@@ -33,6 +34,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code log-retention} flushes rows and deletes old WAL segments.
  *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
  *   <li>{@code idle-compaction} reclaims the space of deleted rows when there are too few writes to do so.
+ *   <li>{@code scrub} verifies the checksums of all files and keeps track of the corrupt ones.
  * </ul>
  *
  * <p><i>Thread-safe.</i>
@@ -55,6 +57,7 @@ public final class Janitor {
     private final TtlStatistics ttlStatistics;
     private final CommandBatch evicting;
     private final Collector collector;
+    private final Scrubber scrubber;
     private final Task deletions;
     private final List<Task> others;
     private final Task watch;
@@ -63,7 +66,12 @@ public final class Janitor {
     private volatile boolean expires = true;
     private volatile boolean closed;
 
-    public Janitor(ActiveGeneration active, Evictor evictor, EngineContext context, EngineOptions options) {
+    public Janitor(
+            DataDirectory data,
+            ActiveGeneration active,
+            Evictor evictor,
+            EngineContext context,
+            EngineOptions options) {
         this.active = active;
         this.evictor = evictor;
         this.context = context;
@@ -81,7 +89,9 @@ public final class Janitor {
                 new Task("garbage", () -> IDLE_MILLIS, context, this::collect));
         watch = new Task("free-space", this::delayMillis, context, this::checkAndWake);
         Task compactions = new Task("idle-compaction", () -> IDLE_MILLIS, context, this::reclaimDeleted);
-        all = Stream.concat(Stream.concat(Stream.of(watch), others.stream()), Stream.of(compactions))
+        scrubber = new Scrubber(data, active, options.clock());
+        Task scrubs = new Task("scrub", scrubber::delayMillis, context, scrubber::runOnce);
+        all = Stream.concat(Stream.concat(Stream.of(watch), others.stream()), Stream.of(compactions, scrubs))
                 .toList();
     }
 
@@ -136,6 +146,11 @@ public final class Janitor {
     /** Returns a lower bound on the collections and flushed databases that await garbage collection. */
     public long uncollected() {
         return collector.uncollected();
+    }
+
+    /** Returns the scrubber. */
+    public Scrubber scrubber() {
+        return scrubber;
     }
 
     /** Sets the free space required to accept writes. It takes effect at the next check. */

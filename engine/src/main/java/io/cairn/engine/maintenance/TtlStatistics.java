@@ -5,7 +5,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.SkippingCursor;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
@@ -90,8 +90,8 @@ final class TtlStatistics {
         }
         int walked = 0;
         byte[] end = SystemRows.expiry(Long.MAX_VALUE, 0, SystemRows.EMPTY);
-        try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, from, end)) {
-            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
+        try (SkippingCursor cursor = SkippingCursor.over(context.keyspace().store(), Family.EXPIRES, from, end)) {
+            for (; cursor.valid(); cursor.next()) {
                 ByteBuffer entry = ByteBuffer.wrap(cursor.key());
                 if (walked++ == ROWS_PER_ROUND) {
                     from = entry.array();

@@ -192,6 +192,21 @@ public interface RowStore extends RowView, RowSink {
      */
     default void cancelCompactions() {}
 
+    /** The names of the SST and blob files that hold rows. */
+    default List<String> files() {
+        return List.of();
+    }
+
+    /** The total size of the {@link #files}. */
+    default long fileBytes() {
+        return 0;
+    }
+
+    /** The files in which reads, compactions or a scrub have found corruption. */
+    default Corruption corruption() {
+        return new Corruption();
+    }
+
     /** The heap temporarily used by large rows that are waiting to be flushed. */
     default long passingBytes() {
         return 0;

@@ -91,6 +91,7 @@ final class CommandList {
         commands.addAll(parts.replication().commands());
         commands.addAll(parts.saves().commands());
         commands.addAll(parts.backups().commands());
+        commands.add(ScrubCommand.of(parts.engine().janitor().scrubber()));
         commands.addAll(parts.migrate().commands());
         commands.addAll(new MemoryCommands(
                         info.section("Memory"),

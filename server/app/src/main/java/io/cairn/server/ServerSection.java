@@ -2,6 +2,7 @@ package io.cairn.server;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.maintenance.Scrubber;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.server.command.Compatibility;
 import io.cairn.server.config.Configuration;
@@ -136,6 +137,13 @@ final class ServerSection {
                     .add("writes_refused_reason", refusal == null ? error == null ? "" : "other" : refusal.code())
                     .add("disk_free_bytes", engine.janitor().usableBytes())
                     .add("disk_least_bytes", engine.janitor().minFreeBytes());
+            Scrubber.Status scrub = engine.janitor().scrubber().status();
+            fields.add("corrupt_files", scrub.corruptFiles())
+                    .add("corrupt_wal_segments", scrub.corruptSegments())
+                    .add("corrupt_detail", scrub.problem())
+                    .add("scrub_in_progress", scrub.isInProgress() ? 1 : 0)
+                    .add("scrub_last_time", scrub.completedMillis() / 1000)
+                    .add("scrub_verified_bytes", scrub.verifiedBytes());
         });
     }
 }

@@ -2,6 +2,7 @@ package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.GapCursor;
 import io.cairn.engine.rows.Gaps;
@@ -739,7 +740,22 @@ public final class RocksRowStore implements RowStore {
     @Override
     public RowView checkpoint(Path directory, Consumer<Runnable> guard) {
         link(directory, guard);
-        return RocksCheckpoint.open(directory, options, true);
+        return RocksCheckpoint.open(directory, options, true).reportingTo(corruption());
+    }
+
+    @Override
+    public List<String> files() {
+        return database.files();
+    }
+
+    @Override
+    public long fileBytes() {
+        return database.fileBytes();
+    }
+
+    @Override
+    public Corruption corruption() {
+        return database.corruption();
     }
 
     @Override

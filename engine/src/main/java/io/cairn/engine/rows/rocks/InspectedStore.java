@@ -73,12 +73,7 @@ public final class InspectedStore implements RowView {
     /** Returns the SST and blob files that hold data, including those of an interrupted flush. */
     public List<Path> files() {
         List<Path> files = new ArrayList<>(flushFiles());
-        database.work(
-                "list its files",
-                db -> db.getLiveFiles(false).files.stream()
-                        .filter(name -> name.endsWith(".sst") || name.endsWith(".blob"))
-                        .sorted()
-                        .forEach(name -> files.add(directory.resolve(name.substring(name.lastIndexOf('/') + 1)))));
+        database.files().forEach(name -> files.add(directory.resolve(name)));
         return files;
     }
 

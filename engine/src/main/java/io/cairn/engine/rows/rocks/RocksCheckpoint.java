@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
+import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.JoinedCursor;
 import io.cairn.engine.rows.MetaKey;
@@ -50,6 +51,12 @@ public final class RocksCheckpoint implements RowView {
             remove(directory);
             throw e;
         }
+    }
+
+    /** Reports corruption to the store that has the same files, and returns this view. */
+    public RocksCheckpoint reportingTo(Corruption ofStore) {
+        database.corruption(ofStore);
+        return this;
     }
 
     @Override

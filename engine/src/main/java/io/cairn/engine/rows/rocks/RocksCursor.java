@@ -120,7 +120,7 @@ final class RocksCursor implements RowCursor {
                 iterator.status();
             }
         } catch (RocksDBException e) {
-            throw RocksFailures.ofRead(e);
+            throw database.reported(RocksFailures.ofRead(e));
         } finally {
             database.gate.leave(stripe);
         }

@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.ReadOptions;
@@ -74,6 +75,8 @@ public final class RocksDatabase {
     private final CacheHitEstimator[] hitEstimators = Stream.generate(CacheHitEstimator::new)
             .limit(Family.values().length)
             .toArray(CacheHitEstimator[]::new);
+
+    private volatile Corruption corruption = new Corruption();
 
     private RocksDatabase(String what, RocksDB db, RocksTuning tuning, List<ColumnFamilyHandle> handles) {
         this.gate = new Gate(what);
@@ -204,12 +207,49 @@ public final class RocksDatabase {
         try {
             work.on(db);
         } catch (RocksDBException e) {
-            throw RocksFailures.of(what, e);
+            throw reported(RocksFailures.of(what, e));
         } catch (IOException e) {
             throw RocksFailures.of(what, e);
         } finally {
             gate.leave(stripe);
         }
+    }
+
+    /** The files in which this database has found corruption. */
+    public Corruption corruption() {
+        return corruption;
+    }
+
+    void corruption(Corruption shared) {
+        corruption = shared;
+    }
+
+    /** Records a failure if it is corruption, and returns it. */
+    RuntimeException reported(RuntimeException failure) {
+        if (failure instanceof CorruptStoreException) {
+            corruption.report(String.valueOf(failure.getMessage()));
+        }
+        return failure;
+    }
+
+    /** The names of the SST and blob files that hold rows. */
+    public List<String> files() {
+        List<String> names = new ArrayList<>();
+        work(
+                "list its files",
+                open -> open.getLiveFiles(false).files.stream()
+                        .filter(name -> name.endsWith(".sst") || name.endsWith(".blob"))
+                        .sorted()
+                        .forEach(name -> names.add(name.substring(name.lastIndexOf('/') + 1))));
+        return names;
+    }
+
+    /** The total size of the {@link #files}. */
+    public long fileBytes() {
+        return Stream.of(Family.values())
+                .mapToLong(family -> property(family, "rocksdb.live-sst-files-size")
+                        + property(family, "rocksdb.live-blob-file-size"))
+                .sum();
     }
 
     // ---- reads
@@ -232,7 +272,7 @@ public final class RocksDatabase {
         try {
             return mode.mayWait() ? read(family, key, fromDisk) : readMemory(family, key);
         } catch (RocksDBException e) {
-            throw RocksFailures.ofRead(e);
+            throw reported(RocksFailures.ofRead(e));
         } finally {
             gate.leave(stripe);
         }
@@ -252,7 +292,7 @@ public final class RocksDatabase {
         try {
             return read(family, key, persistedReads);
         } catch (RocksDBException e) {
-            throw RocksFailures.ofRead(e);
+            throw reported(RocksFailures.ofRead(e));
         } finally {
             gate.leave(stripe);
         }

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
@@ -201,12 +202,7 @@ public final class RocksWriter implements AutoCloseable {
 
     /** Returns ascending keys that divide the SST files of a column family into parts of about the given size. */
     public List<byte[]> boundaries(Family family, long partBytes) {
-        List<SstFileMetaData> files = new ArrayList<>();
-        database.work(
-                "list its files",
-                db -> db.getColumnFamilyMetaData(database.handle(family))
-                        .levels()
-                        .forEach(level -> files.addAll(level.files())));
+        List<SstFileMetaData> files = files(family);
         files.sort(Comparator.comparing(SstFileMetaData::smallestKey, Arrays::compareUnsigned));
         List<byte[]> boundaries = new ArrayList<>();
         long bytes = 0;
@@ -218,6 +214,16 @@ public final class RocksWriter implements AutoCloseable {
             bytes += file.size();
         }
         return boundaries;
+    }
+
+    private List<SstFileMetaData> files(Family family) {
+        List<SstFileMetaData> files = new ArrayList<>();
+        database.work(
+                "list its files",
+                db -> db.getColumnFamilyMetaData(database.handle(family))
+                        .levels()
+                        .forEach(level -> files.addAll(level.files())));
+        return files;
     }
 
     /** Compacts all column families, and collects all the garbage in blob files that the compactions come across. */
@@ -242,9 +248,16 @@ public final class RocksWriter implements AutoCloseable {
         }
     }
 
-    /** Runs a manual compaction, which {@link #cancelCompactions} can cancel. */
+    /**
+     * Runs a manual compaction, which {@link #cancelCompactions} can cancel. One that may read a corrupt file is
+     * omitted, because RocksDB accepts no writes after a compaction has found corruption.
+     */
     private void compactRange(RocksDB db, Family family, byte @Nullable [] from, byte @Nullable [] to)
             throws RocksDBException {
+        Set<String> corrupt = database.corruption().files().keySet();
+        if (!corrupt.isEmpty() && CompactionReach.includes(corrupt, files(family), from, to)) {
+            return;
+        }
         try (CompactRangeOptions compaction = new CompactRangeOptions().setExclusiveManualCompaction(false)) {
             synchronized (compactions) {
                 compaction.setCanceled(compactionsCanceled);

@@ -151,6 +151,14 @@ public final class Directives {
             .directive(Kind.MEMORY, "min-free-disk-bytes", "268435456")
             .doc(
                     "Writes other than deletions are refused while the disk of the data directory has less free space than this.");
+    public static final Directive SCRUB_PERIOD = WAL_AND_DURABILITY
+            .directive(Kind.INTEGER, "scrub-period-seconds", "604800")
+            .range(0, Integer.MAX_VALUE)
+            .doc("Period within which the checksums of all SST, blob and WAL files are verified; 0 for only on SCRUB.");
+    public static final Directive SCRUB_RATE = WAL_AND_DURABILITY
+            .directive(Kind.MEMORY, "scrub-bytes-per-second", "16777216")
+            .range(1, 1125899906842624L)
+            .doc("Average read rate of a scrub. It is exceeded only if the scrub would otherwise outlast its period.");
     public static final Directive APPENDONLY = WAL_AND_DURABILITY
             .directive(Kind.YES_NO, "appendonly", "yes")
             .effect("the WAL is always enabled unless wal is no")

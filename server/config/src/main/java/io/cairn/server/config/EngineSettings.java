@@ -1,5 +1,6 @@
 package io.cairn.server.config;
 
+import io.cairn.engine.maintenance.Scrubber;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.EngineContext;
@@ -219,6 +220,10 @@ public final class EngineSettings {
             Directives.STREAM_IDMP_MAXSIZE
         }) {
             configuration.follow(limit, value -> context.limits(limits()));
+        }
+        for (Directive scrub : List.of(Directives.SCRUB_PERIOD, Directives.SCRUB_RATE)) {
+            configuration.follow(scrub, value -> engine.janitor().scrubber().settings(new Scrubber.Settings(
+                    TimeUnit.SECONDS.toMillis(number(Directives.SCRUB_PERIOD)), number(Directives.SCRUB_RATE))));
         }
         configuration.follow(Directives.MIN_FREE, value -> engine.janitor().minFreeBytes(Long.parseLong(value)));
     }

@@ -90,6 +90,18 @@ tests:
           - {labels: '{alertname="CairnWritesInDoubt", instance="a"}', value: 1}
   - interval: 1m
     input_series:
+      - {series: 'cairn_corrupt_files{instance="a"}', values: '0x15 1x15'}
+      - {series: 'cairn_corrupt_wal_segments{instance="a"}', values: '0x30'}
+      - {series: 'cairn_problem{instance="a", problem="corrupt_data", severity="critical"}', values: '1x30'}
+      - {series: 'cairn_corrupt_files{instance="b"}', values: '1x15 0x15'}
+      - {series: 'cairn_corrupt_wal_segments{instance="b"}', values: '0x30'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="CairnCorruption", instance="a"}', value: 1}
+  - interval: 1m
+    input_series:
       - {series: 'cairn_replica_check_different_replicas{instance="a"}', values: '0x15 3x15'}
       - {series: 'cairn_problem{instance="a", problem="replica_differs", severity="critical"}', values: '1x30'}
       - {series: 'cairn_replica_check_different_replicas{instance="b"}', values: '3x15 0x15'}

@@ -101,6 +101,7 @@ record Health(List<Problem> problems) {
     static Health of(InfoValues snapshot) {
         List<Problem> found = new ArrayList<>();
         refusals(snapshot, found);
+        corruption(snapshot, found);
         asReplica(snapshot, found);
         asPrimary(snapshot, found);
         replicaCheck(snapshot, found);
@@ -165,6 +166,24 @@ record Health(List<Problem> problems) {
                     "cluster_down",
                     "The cluster is down for this node: some slots are not covered, or a majority of the primaries is unreachable.",
                     "Run redis-cli --cluster check to find the affected slots and nodes.");
+        }
+    }
+
+    private static void corruption(InfoValues snapshot, List<Problem> found) {
+        if (snapshot.number("corrupt_files") > 0) {
+            critical(
+                    found,
+                    "corrupt_data",
+                    "A data file is corrupt, and some keys cannot be read (" + snapshot.text("corrupt_detail") + ").",
+                    "On a replica, repeat REPLICAOF to force a full resync. On a primary, fail over first, or restore a backup.");
+        }
+        if (snapshot.number("corrupt_wal_segments") > 0) {
+            warning(
+                    found,
+                    "corrupt_wal",
+                    "A WAL segment is corrupt, so replicas, the archive and crash recovery cannot use it.",
+                    "Check the disk, run BGREWRITEAOF so that recovery does not need the segment, and take a base backup."
+                            + " Retention eventually deletes it.");
         }
     }
 

@@ -1,0 +1,198 @@
+package io.cairn.engine.maintenance;
+
+import io.cairn.engine.directory.ActiveGeneration;
+import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.Generation;
+import io.cairn.wal.time.Clock;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Periodically verifies the checksums of all SST files, blob files and WAL segments, and keeps track of the corrupt
+ * ones. It reads one file at a time and then pauses in proportion to its size. Its position is saved after each file.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class Scrubber {
+    /**
+     * The schedule.
+     *
+     * @param periodMillis the time from the start of one scrub to the start of the next, or 0 for no automatic scrubs
+     * @param bytesPerSecond the average read rate, which is exceeded only if a scrub would outlast its period
+     */
+    public record Settings(long periodMillis, long bytesPerSecond) {}
+
+    /**
+     * What INFO shows.
+     *
+     * @param corruptFiles the number of corrupt SST and blob files
+     * @param corruptSegments the number of corrupt WAL segments
+     * @param problem describes one corrupt file, of the row store if there is one; empty if there is none
+     * @param completedMillis the Unix time at which the last complete scrub ended, or 0
+     * @param verifiedBytes the total since this process started
+     */
+    public record Status(
+            long corruptFiles,
+            long corruptSegments,
+            String problem,
+            boolean isInProgress,
+            long completedMillis,
+            long verifiedBytes) {}
+
+    private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
+    private static final long IDLE_MILLIS = 1000;
+
+    /** The first scrub of a generation waits this long, so that it does not compete with warming the caches. */
+    private static final long FIRST_DELAY_MILLIS = TimeUnit.MINUTES.toMillis(10);
+
+    private final DataDirectory data;
+    private final ActiveGeneration active;
+    private final Clock clock;
+    private final AtomicBoolean isRequested = new AtomicBoolean();
+    private final AtomicLong verifiedBytes = new AtomicLong();
+    private volatile Settings settings = new Settings(0, Long.MAX_VALUE);
+    private volatile @Nullable ScrubbedFiles files;
+    private volatile ScrubState state = ScrubState.initial("");
+
+    // ---- confined to the scrub thread
+
+    private @Nullable ScrubState saved;
+    private @Nullable Queue<String> remaining;
+    private long openedMillis; // monotonic, like the next field
+    private long verifiedMillis;
+    private long lastBytes;
+    private long minBytesPerSecond;
+
+    Scrubber(DataDirectory data, ActiveGeneration active, Clock clock) {
+        this.data = data;
+        this.active = active;
+        this.clock = clock;
+    }
+
+    /** Replaces the schedule. */
+    public void settings(Settings next) {
+        settings = next;
+    }
+
+    /** Starts a scrub within a second. Returns false if one is already in progress. */
+    public boolean request() {
+        return !state.isInProgress() && isRequested.compareAndSet(false, true);
+    }
+
+    /** Returns the current status. */
+    public Status status() {
+        boolean isPending = isRequested.get(); // read first, because it is cleared after the state is set
+        ScrubState now = state;
+        ScrubbedFiles known = files;
+        Map<String, String> corrupt = known == null || !known.areOf(active.generation()) ? Map.of() : known.corrupt();
+        long segments =
+                corrupt.keySet().stream().filter(ScrubbedFiles::isSegment).count();
+        String problem = corrupt.entrySet().stream()
+                .findFirst()
+                .map(file -> file.getKey() + ": " + file.getValue())
+                .orElse("");
+        return new Status(
+                corrupt.size() - segments,
+                segments,
+                problem,
+                isPending || now.isInProgress(),
+                now.completedMillis(),
+                verifiedBytes.get());
+    }
+
+    /** Returns the time until {@link #runOnce} has work. */
+    long delayMillis() {
+        return state.isInProgress() && pauseMillis() > 0 ? Math.min(IDLE_MILLIS, pauseMillis() + 1) : IDLE_MILLIS;
+    }
+
+    private long pauseMillis() {
+        long rate = Math.max(settings.bytesPerSecond(), minBytesPerSecond);
+        return verifiedMillis + lastBytes * 1000 / rate - clock.monotonicMillis();
+    }
+
+    /** Verifies the next file if one is due. Returns whether another one is due immediately. Only one thread may call it. */
+    boolean runOnce() throws IOException {
+        ScrubbedFiles current = currentFiles();
+        current.refresh();
+        if (!state.isInProgress() && (isRequested.get() || isDue() && current.totalBytes() > 0)) {
+            LOG.info("scrub started bytes={}", current.totalBytes());
+            state = state.started(clock.wallMillis());
+        }
+        if (state.isInProgress()) {
+            isRequested.set(false);
+            if (pauseMillis() <= 0) {
+                verifyNext(current);
+            }
+        }
+        ScrubState next = state.with(current.corrupt());
+        if (!next.equals(saved) && current.areOf(active.generation())) {
+            next.write(data);
+            saved = next;
+        }
+        return state.isInProgress() && pauseMillis() <= 0;
+    }
+
+    private ScrubbedFiles currentFiles() throws IOException {
+        Generation generation = active.generation();
+        ScrubbedFiles known = files;
+        if (known != null && known.areOf(generation)) {
+            return known;
+        }
+        ScrubbedFiles opened = new ScrubbedFiles(data, generation);
+        ScrubState stored = ScrubState.read(data);
+        boolean isValid = stored != null && stored.generation().equals(generation.name());
+        state = stored != null && isValid ? stored : ScrubState.initial(generation.name());
+        state.corrupt().forEach(opened::report);
+        saved = state;
+        remaining = null;
+        openedMillis = clock.monotonicMillis();
+        verifiedMillis = openedMillis;
+        lastBytes = 0;
+        files = opened;
+        return opened;
+    }
+
+    /** The period spans restarts, so it is measured in wall time. A clock that is set back must not postpone it. */
+    private boolean isDue() {
+        long period = settings.periodMillis();
+        if (state.startedMillis() == 0) {
+            return period > 0 && clock.monotonicMillis() - openedMillis >= Math.min(period, FIRST_DELAY_MILLIS);
+        }
+        return period > 0 && Math.abs(clock.wallMillis() - state.startedMillis()) >= period;
+    }
+
+    private void verifyNext(ScrubbedFiles current) throws IOException {
+        Queue<String> queue = remaining;
+        if (queue == null) {
+            String position = state.position();
+            queue = new ArrayDeque<>(current.list());
+            queue.removeIf(
+                    name -> !position.equals(ScrubState.START) && ScrubbedFiles.ORDER.compare(name, position) <= 0);
+            remaining = queue;
+        }
+        String name = queue.peek();
+        if (name == null) {
+            current.forgetUnknown();
+            remaining = null;
+            lastBytes = 0;
+            state = state.completed(clock.wallMillis());
+            LOG.info("scrub completed corrupt_files={}", current.corrupt().size());
+            return;
+        }
+        long period = settings.periodMillis();
+        minBytesPerSecond = period == 0 ? 0 : current.totalBytes() / Math.max(1, period / 1000);
+        verifiedMillis = clock.monotonicMillis();
+        lastBytes = current.verify(name);
+        verifiedBytes.addAndGet(lastBytes);
+        queue.remove();
+        state = state.at(name);
+    }
+}
