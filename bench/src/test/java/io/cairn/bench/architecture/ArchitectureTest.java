@@ -159,6 +159,16 @@ class ArchitectureTest {
                     "engine.rows",
                     "engine.types"),
             new Arrow(
+                    "engine.salvage",
+                    "engine.directory",
+                    "engine.entry",
+                    "engine.keyspace",
+                    "engine.offline",
+                    "engine.replay",
+                    "engine.rows",
+                    "engine.rows.rocks",
+                    "engine.types"),
+            new Arrow(
                     "engine.inspect",
                     "engine.directory",
                     "engine.keyspace",

@@ -5,6 +5,7 @@ import io.cairn.server.inspect.CheckCommand;
 import io.cairn.server.inspect.LogCommand;
 import io.cairn.server.launch.Secrets;
 import io.cairn.server.load.LoadTool;
+import io.cairn.server.load.SalvageCommand;
 import io.cairn.server.preflight.ConfigCommand;
 import io.cairn.server.rdb.RdbCommand;
 import io.cairn.server.rebalance.RebalanceTool;
@@ -74,6 +75,7 @@ public final class Cairn {
         all.add(ConfigCommand.commands(console));
         all.add(new CommandLine(new CheckCommand(console)));
         all.add(new CommandLine(new CheckReplicasCommand(console)));
+        all.add(new CommandLine(new SalvageCommand(console)));
         all.add(new CommandLine(new LogCommand(console)));
         all.add(BackupTool.commands(console));
         all.add(new CommandLine(new LoadTool(console)));

@@ -1,0 +1,79 @@
+package io.cairn.engine.salvage;
+
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.replay.CommandExecutor;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.ObjIntConsumer;
+
+/**
+ * Replays commands on a keyspace from which keys are missing. A command that depends on a lost key would create a part
+ * of a value, or a wrong one. It is left out, and all of its keys are deleted and count as lost.
+ *
+ * <p><i>Confined to the salvaging thread.</i>
+ */
+final class SalvageExecutor implements CommandExecutor {
+    private final CommandExecutor commands;
+    private final LostKeys lost;
+
+    SalvageExecutor(CommandExecutor commands, LostKeys lost) {
+        this.commands = commands;
+        this.lost = lost;
+    }
+
+    @Override
+    public void execute(CommandBatch batch, int db, byte[][] args) {
+        String name = word(args[0]);
+        List<DbKey> keys = new ArrayList<>();
+        commands.keys(db, args, (key, ofDb) -> keys.add(new DbKey(ofDb, key)));
+        if (dependsOnLostKey(name, args, keys)) {
+            for (DbKey key : keys) {
+                lost.add(key.db(), key.key());
+                batch.set(key.db(), key.key(), null);
+            }
+            return;
+        }
+        commands.execute(batch, db, args);
+        switch (name) {
+            case "flushall" -> lost.flushAll();
+            case "flushdb" -> lost.flush(db);
+            case "swapdb" -> lost.swap(Integer.parseInt(word(args[1])), Integer.parseInt(word(args[2])));
+            default -> {}
+        }
+    }
+
+    private boolean dependsOnLostKey(String name, byte[][] args, List<DbKey> keys) {
+        return switch (name) {
+            case "del", "unlink" -> false;
+            // The patterns of SORT can name any key.
+            case "sort" -> !lost.isEmpty() && hasPattern(args) || isAnyLost(keys);
+            default -> isAnyLost(keys);
+        };
+    }
+
+    private boolean isAnyLost(List<DbKey> keys) {
+        return keys.stream().anyMatch(key -> lost.contains(key.db(), key.key()));
+    }
+
+    private static boolean hasPattern(byte[][] args) {
+        return Arrays.stream(args).map(SalvageExecutor::word).anyMatch(word -> word.equals("by") || word.equals("get"));
+    }
+
+    private static String word(byte[] arg) {
+        return new String(arg, StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
+    }
+
+    @Override
+    public boolean isExclusive(byte[][] args) {
+        return commands.isExclusive(args);
+    }
+
+    @Override
+    public void keys(int db, byte[][] args, ObjIntConsumer<byte[]> each) {
+        commands.keys(db, args, each);
+    }
+}
