@@ -5,6 +5,7 @@ import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.server.config.EngineSettings;
 import io.cairn.server.launch.Secrets;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -136,6 +137,7 @@ public final class Main {
         Runnable reopen = Logging.follow(configuration);
         Logger log = LoggerFactory.getLogger(Main.class);
         configuration.warnings().forEach(log::warn);
+        new EngineSettings(configuration).warnings().forEach(log::warn);
         Thread.setDefaultUncaughtExceptionHandler(Main::onUncaughtException);
         Signals.on("HUP", reopen);
         log.info(

@@ -38,7 +38,8 @@ class EngineSettingsTest {
         RocksOptions caches = disk.options().rocks();
         assertTrue(caches.blockCacheBytes() + caches.rowCacheBytes()
                 <= disk.budget().blockCacheBytes() + disk.budget().rowCacheBytes());
-        assertTrue(warnings("--maxmemory", "8000gb").contains("It is clamped to " + (disk.maxMemory() >> 20) + " MB"));
+        assertTrue(warnings("--maxmemory", "8000gb")
+                .contains("maxmemory is clamped to " + (disk.maxMemory() >> 20) + " MB"));
 
         EngineSettings memory = settings("--engine", "memory", "--maxmemory", "8000gb");
         assertTrue(memory.maxMemory() < Runtime.getRuntime().maxMemory() / 4 * 3);
@@ -56,9 +57,7 @@ class EngineSettingsTest {
     }
 
     private static String warnings(String... options) {
-        Configuration configuration = new Configuration();
-        ConfigFile.load(configuration, options);
-        return String.join("\n", configuration.warnings());
+        return String.join("\n", settings(options).warnings());
     }
 
     private static long rowCacheBytes(String name, String value) {

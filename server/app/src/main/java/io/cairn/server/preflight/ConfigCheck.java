@@ -10,6 +10,7 @@ import io.cairn.server.config.ConfigLine;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
+import io.cairn.server.config.EngineSettings;
 import io.cairn.server.config.RedisDirectives;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.preflight.Finding.Severity;
@@ -174,7 +175,9 @@ final class ConfigCheck {
 
     private void ignored() {
         Set<Directive> silent = new LinkedHashSet<>(RedisDirectives.ALL);
-        for (String warning : configuration.warnings()) {
+        List<String> warnings = new ArrayList<>(configuration.warnings());
+        warnings.addAll(new EngineSettings(configuration).warnings());
+        for (String warning : warnings) {
             // A warning starts with its directive, or ends with its line.
             Directive directive = configuration.find(warning.split(" ", 2)[0]);
             silent.remove(directive);

@@ -80,7 +80,9 @@ public final class Configuration {
         if (text(Directives.SHUTDOWN_ON_SIGTERM).matches(".*\\b(now|safe)\\b.*")) {
             lines.add("shutdown-on-sigterm now and safe have no effect: shutdown-timeout always applies");
         }
-        lines.addAll(new EngineSettings(this).warnings());
+        if (text(Directives.ENGINE).equals("rocksdb") && number(Directives.MAXMEMORY) > 0) {
+            lines.add("maxmemory only sizes the caches with engine rocksdb: no key is evicted and no write is refused");
+        }
         for (Directive directive : RedisDirectives.ALL) {
             if (!directive.effect().isEmpty() && !text(directive).equalsIgnoreCase(directive.defaultValue())) {
                 lines.add(directive.name() + " has no effect: " + directive.effect());

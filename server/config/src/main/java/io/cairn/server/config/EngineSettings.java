@@ -1,11 +1,11 @@
 package io.cairn.server.config;
 
-import io.cairn.engine.maintenance.Scrubber;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.maintenance.Evictor;
+import io.cairn.engine.maintenance.Scrubber;
 import io.cairn.engine.rows.UsageClock;
 import io.cairn.engine.rows.rocks.DirectReads;
 import io.cairn.engine.rows.rocks.MemoryBudget;
@@ -101,15 +101,11 @@ public final class EngineSettings {
     }
 
     /** One line for each setting of the engine that is not honoured. Invalid settings are left to {@link #options}. */
-    List<String> warnings() {
+    public List<String> warnings() {
         List<String> lines = new ArrayList<>();
+        clamping().ifPresent(lines::add);
         if (isInMemory()) {
-            clamping().ifPresent(clamped -> lines.add("maxmemory" + clamped));
             return lines;
-        }
-        if (number(Directives.MAXMEMORY) > 0) {
-            lines.add("maxmemory only sizes the caches with engine rocksdb: no key is evicted and no write is refused"
-                    + clamping().map(clamped -> ". It" + clamped).orElse(""));
         }
         for (Directive directive : List.of(Directives.ROCKS_DATABASE_OPTIONS, Directives.ROCKS_FAMILY_OPTIONS)) {
             try {
@@ -128,7 +124,7 @@ public final class EngineSettings {
             long effective = maxMemory();
             return effective == number(Directives.MAXMEMORY)
                     ? Optional.empty()
-                    : Optional.of(" is clamped to " + (effective >> 20) + " MB to fit "
+                    : Optional.of("maxmemory is clamped to " + (effective >> 20) + " MB to fit "
                             + (isInMemory() ? "the heap" : "the memory budget") + ": raise memory-budget to use more");
         } catch (ConfigException e) {
             LOG.debug("an invalid memory budget is reported when the engine is opened", e);
@@ -203,7 +199,7 @@ public final class EngineSettings {
                         value,
                         sizedFor);
             } else if (Long.parseLong(value) != sizedFor) {
-                clamping().ifPresent(clamped -> LOG.warn("maxmemory{}", clamped));
+                clamping().ifPresent(LOG::warn);
             }
         });
         for (Directive limit : new Directive[] {
@@ -222,8 +218,13 @@ public final class EngineSettings {
             configuration.follow(limit, value -> context.limits(limits()));
         }
         for (Directive scrub : List.of(Directives.SCRUB_PERIOD, Directives.SCRUB_RATE)) {
-            configuration.follow(scrub, value -> engine.janitor().scrubber().settings(new Scrubber.Settings(
-                    TimeUnit.SECONDS.toMillis(number(Directives.SCRUB_PERIOD)), number(Directives.SCRUB_RATE))));
+            configuration.follow(
+                    scrub,
+                    value -> engine.janitor()
+                            .scrubber()
+                            .settings(new Scrubber.Settings(
+                                    TimeUnit.SECONDS.toMillis(number(Directives.SCRUB_PERIOD)),
+                                    number(Directives.SCRUB_RATE))));
         }
         configuration.follow(Directives.MIN_FREE, value -> engine.janitor().minFreeBytes(Long.parseLong(value)));
     }

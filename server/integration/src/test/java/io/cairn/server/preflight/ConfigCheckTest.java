@@ -111,7 +111,7 @@ class ConfigCheckTest {
                 save 1 1
                 save 2 2
                 activerehashing yes
-                maxmemory 1gb
+                maxmemory 16mb
                 loadmodule json.so
                 pidfile $DIR/base.conf/pid
                 tls-port 1
@@ -125,6 +125,15 @@ class ConfigCheckTest {
                 places(findings, Severity.WARNING),
                 findings.toString());
         assertEquals(List.of("cairn.conf:2", "cairn.conf:6"), places(findings, Severity.NOTE));
+    }
+
+    @Test
+    void warnsAboutEngineSettingsThatAreNotHonoured() throws IOException {
+        List<Finding> memory = ConfigCheck.of(List.of(file("engine memory\nmaxmemory 8000gb\n")));
+        assertEquals(List.of("cairn.conf:3"), places(memory, Severity.WARNING), memory.toString());
+        List<Finding> disk = ConfigCheck.of(List.of(file("rocksdb-database-options atomic_flush=false\n")));
+        assertEquals(List.of("cairn.conf:2"), places(disk, Severity.WARNING), disk.toString());
+        assertEquals(List.of(), places(disk, Severity.ERROR));
     }
 
     /** The cause is in the first line of each case. */
