@@ -48,8 +48,8 @@ final class SeededRuns implements TestTemplateInvocationContextProvider {
         return Math.min(runs, Integer.getInteger("cairn.runs.max", runs));
     }
 
-    private record Run(long seed)
-            implements TestTemplateInvocationContext, ParameterResolver, TestExecutionExceptionHandler {
+    /** One run. Its failure names the seed, and a failed assumption still skips it. */
+    record Run(long seed) implements TestTemplateInvocationContext, ParameterResolver, TestExecutionExceptionHandler {
         @Override
         public String getDisplayName(int invocationIndex) {
             return "seed=" + seed;
