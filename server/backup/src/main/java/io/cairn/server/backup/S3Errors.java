@@ -2,11 +2,13 @@ package io.cairn.server.backup;
 
 import java.io.IOException;
 import java.net.UnknownHostException;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.Objects;
 import javax.net.ssl.SSLException;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -47,6 +49,49 @@ final class S3Errors {
         };
     }
 
+    /** Marks a failure to exchange a web identity token. */
+    private static final class StsFailure extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        StsFailure(String reason) {
+            super(reason);
+        }
+    }
+
+    /** Like {@link #explaining}, for a web identity. The cause is dropped, because STS may quote the token. */
+    static AwsCredentialsProvider explainingSts(AwsCredentialsProvider provider) {
+        return () -> {
+            try {
+                return provider.resolveCredentials();
+            } catch (RuntimeException e) {
+                throw SdkClientException.create("no credentials", new StsFailure(stsReason(e)));
+            }
+        };
+    }
+
+    private static String stsReason(RuntimeException e) {
+        Throwable root = e;
+        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+            if (cause instanceof AwsServiceException refused) {
+                return "STS refused the web identity token (HTTP " + refused.statusCode() + " " + code(refused)
+                        + "): check AWS_ROLE_ARN and the trust policy of that role";
+            }
+            if (cause instanceof FileSystemException file) {
+                return "the web identity token file " + file.getFile() + " cannot be read: check that it exists, and"
+                        + " that user " + System.getProperty("user.name") + " may read it";
+            }
+            root = cause;
+        }
+        return "the request to STS failed (" + oneLine(root) + "): check AWS_REGION and AWS_ENDPOINT_URL_STS";
+    }
+
+    private static String code(AwsServiceException e) {
+        AwsErrorDetails details = e.awsErrorDetails();
+        return details == null || details.errorCode() == null
+                ? ""
+                : details.errorCode().replaceAll("[^\\w.]", "");
+    }
+
     /** @param name the file that was requested; empty for a listing */
     static IOException translate(SdkException e, S3Location location, String name) {
         if (e instanceof S3Exception refused) {
@@ -60,6 +105,9 @@ final class S3Errors {
                         "there are no credentials for " + archive + ": set " + SET_CREDENTIALS + ", which user "
                                 + System.getProperty("user.name") + " must be able to read",
                         e);
+            }
+            if (cause instanceof StsFailure) {
+                return new IOException("there are no credentials for " + archive + ": " + cause.getMessage(), e);
             }
             if (cause instanceof SSLException) {
                 return new IOException(
@@ -82,10 +130,7 @@ final class S3Errors {
     }
 
     private static IOException refusal(S3Exception e, S3Location location, String name) {
-        AwsErrorDetails details = e.awsErrorDetails();
-        String code = details == null || details.errorCode() == null
-                ? ""
-                : details.errorCode().replaceAll("[^\\w.]", "");
+        String code = code(e);
         int status = e.statusCode();
         if (status == NOT_FOUND && !name.isEmpty() && code.matches("NoSuchKey|")) {
             return new NoSuchFileException(location.url(name));

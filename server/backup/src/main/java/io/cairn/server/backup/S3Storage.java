@@ -10,18 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
-import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
-import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.EnvironmentVariableCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider;
 import software.amazon.awssdk.core.ResponseBytes;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
@@ -78,16 +73,16 @@ final class S3Storage implements Storage {
     }
 
     private static S3Client client(S3Location location) {
+        SdkHttpClient http = new CompleteResponses(UrlConnectionHttpClient.builder()
+                .connectionTimeout(CONNECT_TIMEOUT)
+                .socketTimeout(READ_TIMEOUT)
+                .build());
+        Region region = new AwsRegionProviderChain(
+                        new SystemSettingsRegionProvider(), new AwsProfileRegionProvider(), () -> Region.US_EAST_1)
+                .getRegion();
         S3ClientBuilder builder = S3Client.builder()
-                .httpClient(new CompleteResponses(UrlConnectionHttpClient.builder()
-                        .connectionTimeout(CONNECT_TIMEOUT)
-                        .socketTimeout(READ_TIMEOUT)
-                        .build()))
-                .region(new AwsRegionProviderChain(
-                                new SystemSettingsRegionProvider(),
-                                new AwsProfileRegionProvider(),
-                                () -> Region.US_EAST_1)
-                        .getRegion())
+                .httpClient(http)
+                .region(region)
                 // Many S3 services lack chunked encoding and the newer checksums; all check Content-MD5.
                 .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
@@ -96,18 +91,8 @@ final class S3Storage implements Storage {
         if (endpoint != null) {
             builder.endpointOverride(endpoint).forcePathStyle(true);
         }
-        return builder.credentialsProvider(S3Errors.explaining(credentials(location)))
+        return builder.credentialsProvider(S3Credentials.ofProcess().provider(location, region, http))
                 .build();
-    }
-
-    /** The role of an EC2 instance or a container is not presented to other services than Amazon's. */
-    private static AwsCredentialsProvider credentials(S3Location location) {
-        return location.endpoint() == null
-                ? DefaultCredentialsProvider.builder().build()
-                : AwsCredentialsProviderChain.of(
-                        SystemPropertyCredentialsProvider.create(),
-                        EnvironmentVariableCredentialsProvider.create(),
-                        ProfileCredentialsProvider.create());
     }
 
     private <T> T call(String name, Supplier<T> request) throws IOException {

@@ -19,14 +19,14 @@ import java.util.function.UnaryOperator;
  *
  * <p><i>Thread-safe.</i>
  */
-final class MockService implements AutoCloseable {
+public final class MockService implements AutoCloseable {
     /** The requests so far, each with its headers and its URL-decoded body. */
-    final List<String> requests = new CopyOnWriteArrayList<>();
+    public final List<String> requests = new CopyOnWriteArrayList<>();
 
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final UnaryOperator<String> responses;
 
-    MockService(UnaryOperator<String> responses) throws IOException {
+    public MockService(UnaryOperator<String> responses) throws IOException {
         this.responses = responses;
         Thread thread = new Thread(this::serve, "mock-service");
         thread.setDaemon(true);
@@ -34,7 +34,7 @@ final class MockService implements AutoCloseable {
     }
 
     /** A complete response. */
-    static String response(int status, String body, String... headers) {
+    public static String response(int status, String body, String... headers) {
         StringBuilder text = new StringBuilder("HTTP/1.1 " + status + " Status\r\nConnection: close\r\n");
         for (String header : headers) {
             text.append(header).append("\r\n");
@@ -42,7 +42,7 @@ final class MockService implements AutoCloseable {
         return text + "Content-Length: " + body.length() + "\r\n\r\n" + body;
     }
 
-    String url() {
+    public String url() {
         return "http://127.0.0.1:" + listener.getLocalPort();
     }
 
