@@ -378,7 +378,7 @@ final class ProcessIT {
         Process process = start("--foo", "bar");
         assertEquals(1, end(process));
         assertTrue(
-                output().contains("the command line, '--foo bar': Neither Cairn nor Redis has this directive"),
+                output().contains("the command line, '--foo (redacted)': Neither Cairn nor Redis has this directive"),
                 output());
         process = start(directory.resolve("missing.conf").toString());
         assertEquals(1, end(process));

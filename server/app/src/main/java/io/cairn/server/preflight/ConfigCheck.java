@@ -181,7 +181,11 @@ final class ConfigCheck {
             // A warning starts with its directive, or ends with its line.
             Directive directive = configuration.find(warning.split(" ", 2)[0]);
             silent.remove(directive);
-            ConfigLine cause = directive == null ? last(line -> warning.endsWith(line.text())) : origins.get(directive);
+            ConfigLine cause = directive == null
+                    ? last(line -> line.words().size() > 1
+                            && warning.endsWith(
+                                    line.words().get(0) + " " + line.words().get(1)))
+                    : origins.get(directive);
             add(Severity.WARNING, cause, warning);
         }
         for (Directive directive : silent) {

@@ -1,6 +1,7 @@
 package io.cairn.server.config;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -112,13 +113,43 @@ class ConfigurationTest {
                 assertThrows(ConfigException.class, () -> ConfigFile.load(new Configuration(), file.toString())));
         assertTrue(
                 text.endsWith(
-                        "cairn.conf, line 2, 'foo bar': Neither Cairn nor Redis has this directive: remove the line,"
+                        "cairn.conf, line 2, 'foo (redacted)': Neither Cairn nor Redis has this directive: remove the line,"
                                 + " or check that this is the right configuration file"),
                 text);
         Files.writeString(file, "port abc\n");
         text = message(
                 assertThrows(ConfigException.class, () -> ConfigFile.load(new Configuration(), file.toString())));
         assertTrue(text.contains("argument couldn't be parsed into an integer"), text);
+    }
+
+    @Test
+    void anErrorNeverRepeatsAPassword(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("cairn.conf");
+        for (String mistake : List.of(
+                "requirepass PW extra",
+                "requirepass=PW",
+                "requirepass: PW",
+                "requirepass \"PW",
+                "\"requirepass PW",
+                "requirepas PW",
+                "PW",
+                "port 6379 requirepass PW",
+                "replicaof redis://:PW@127.0.0.1",
+                "sentinel auth-pass primary PW",
+                "rename-command CONFIG PW extra",
+                "--masterauth=PW",
+                "--port 6379 -requirepass PW",
+                "-requirepass PW")) {
+            String text = mistake.replace("PW", "swordfish");
+            Files.writeString(file, text);
+            String[] args = text.startsWith("-") ? text.split(" ") : new String[] {file.toString()};
+            List<String> reasons = new ArrayList<>();
+            ConfigFile.load(new Configuration(), List.of(args), line -> {}, (line, reason) -> reasons.add(reason));
+            assertFalse(reasons.isEmpty() || reasons.toString().contains("swordfish"), mistake + ": " + reasons);
+        }
+        Configuration withModule = new Configuration();
+        ConfigFile.load(withModule, "--loadmodule", "ldap.so", "swordfish");
+        assertTrue(withModule.warnings().get(0).endsWith("loadmodule ldap.so"), withModule.warnings()::toString);
     }
 
     @Test
