@@ -92,7 +92,10 @@ launch_from() {
     esac
     [ -t 2 ] && terminal=yes
     commands=$(
-        unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS # these are meant for the program
+        for name in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS; do # these are meant for the program
+            export "CAIRN_SAVED_$name=${!name:-}"
+            unset "$name"
+        done
         exec "$JAVA" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xms8m -Xlog:disable -XX:+DisplayVMOutputToStderr \
             "-Dcairn.program=$program" "-Dcairn.root=$CAIRN_ROOT" "-Dcairn.terminal=$terminal" "-Djava.library.path=$NATIVE" \
             -cp "$jar" io.cairn.server.launch.LaunchTool "$@"

@@ -46,6 +46,16 @@ class LauncherIT {
         assertTrue(result.output().startsWith("Cairn server v="), result.output());
     }
 
+    @Test
+    void takesTheVariablesOfTheJvmIntoAccount() throws Exception {
+        Result started = server(Map.of("JAVA_TOOL_OPTIONS", "-XX:+UseG1GC"), "--version");
+        assertEquals(0, started.status(), started.toString());
+        Result refused = server(
+                Map.of("JAVA_TOOL_OPTIONS", "-XX:+UseG1GC", "JDK_JAVA_OPTIONS", "-XX:+UseSerialGC"), "--version");
+        assertEquals(1, refused.status());
+        assertTrue(refused.errors().contains("in JDK_JAVA_OPTIONS conflicts with"), refused.errors());
+    }
+
     @TestFactory
     Stream<DynamicTest> warnsOfNothingOnAnyInstalledJava() throws Exception {
         List<Path> homes = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"))));

@@ -3,6 +3,7 @@ package io.cairn.server.launch;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The server's class data sharing (CDS) archive, which halves the CPU time of a start.
  *
- * <p>A short training run creates it once per jar and Java version. An empty file records a failed attempt. The server
+ * <p>A short training run creates it once per jar and Java version. An empty file records a failed attempt. An attempt
+ * that was killed is repeated only once, because it may have caused the kill. The server
  * starts without an archive if another launcher is creating it, the directory is read-only, or memory is short. The JVM
  * silently ignores an unusable archive.
  *
@@ -32,6 +34,7 @@ final class ClassArchive {
     private static final long MIN_MEMORY_BYTES = 512 << 20;
 
     private static final long TRAINING_SECONDS = 60;
+    private static final String RETRY = ".retry.";
 
     private final Path jar;
     private final Path javaCommand = Path.of(System.getProperty("java.home"), "bin", "java");
@@ -59,11 +62,15 @@ final class ClassArchive {
      * @param training the options for the training run
      */
     List<String> options(List<String> training, long memoryBytes) throws IOException, InterruptedException {
-        if (isStale() && memoryBytes >= MIN_MEMORY_BYTES && Files.isWritable(directory)) {
+        boolean hasWork = isStale()
+                || Files.size(file) == 0
+                        && Files.isWritable(directory)
+                        && !leftovers().isEmpty();
+        if (hasWork && memoryBytes >= MIN_MEMORY_BYTES && Files.isWritable(directory)) {
             try (FileChannel lock =
                     FileChannel.open(Path.of(file + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-                if (lock.tryLock() != null && isStale()) {
-                    create(training);
+                if (lock.tryLock() != null) {
+                    update(training);
                 }
             }
         }
@@ -99,10 +106,40 @@ final class ClassArchive {
         return ((FileTime) Files.getAttribute(path, "unix:ctime")).compareTo(time) > 0;
     }
 
-    private void create(List<String> options) throws IOException, InterruptedException {
+    /** The work directories of other attempts, which were killed unless another launcher holds the lock. */
+    private List<Path> leftovers() throws IOException {
+        List<Path> found = new ArrayList<>();
+        try (DirectoryStream<Path> paths = Files.newDirectoryStream(directory, file.getFileName() + ".*[0-9]")) {
+            for (Path path : paths) {
+                found.add(path);
+            }
+        }
+        return found;
+    }
+
+    private void update(List<String> training) throws IOException, InterruptedException {
+        boolean needsRetry = false;
+        for (Path work : leftovers()) {
+            needsRetry |= !String.valueOf(work.getFileName()).contains(RETRY);
+            delete(work);
+        }
+        if (isStale() || needsRetry) {
+            create(training, needsRetry ? RETRY : ".");
+        }
+    }
+
+    private static void delete(Path work) throws IOException {
+        try (Stream<Path> paths = Files.walk(work)) {
+            for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(path);
+            }
+        }
+    }
+
+    private void create(List<String> options, String infix) throws IOException, InterruptedException {
         Files.deleteIfExists(file); // a running server may have it mapped
         Files.createFile(file);
-        Path work = Files.createTempDirectory(directory, file.getFileName() + ".");
+        Path work = Files.createTempDirectory(directory, file.getFileName() + infix);
         try {
             Path output = work.resolve("archive");
             if (train(options, output, work.resolve("data")) && Files.exists(output)) {
@@ -113,11 +150,7 @@ final class ClassArchive {
                 Files.move(output, file, StandardCopyOption.ATOMIC_MOVE);
             }
         } finally {
-            try (Stream<Path> paths = Files.walk(work)) {
-                for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(path);
-                }
-            }
+            delete(work);
         }
     }
 

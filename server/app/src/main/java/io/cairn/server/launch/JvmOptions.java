@@ -5,7 +5,6 @@ import io.cairn.engine.rows.rocks.MemoryBudget;
 import java.io.File;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.StringTokenizer;
 
 /**
  * The options that Cairn starts a JVM with.
@@ -13,9 +12,9 @@ import java.util.StringTokenizer;
  * <p><i>Immutable.</i>
  *
  * @param java the major version of the JVM
- * @param custom the options in {@code CAIRN_JAVA_OPTS}. They come last, and suppress defaults that they conflict with
+ * @param custom the user's options, which suppress defaults that they conflict with
  */
-record JvmOptions(int java, List<String> custom) {
+record JvmOptions(int java, CustomOptions custom) {
     /**
      * Native memory (write buffer, blocks, row cache) uses huge pages where the system offers them on request, and is
      * not returned to the system after each flush. All threads use one arena, because only the main arena grows by more
@@ -28,16 +27,7 @@ record JvmOptions(int java, List<String> custom) {
 
     private static final long MAX_YOUNG_MB = 512;
     private static final long MIN_FIXED_YOUNG_MB = 256;
-
-    /** Splits the custom options at white space. */
-    static JvmOptions of(int java, String custom) {
-        List<String> options = new ArrayList<>();
-        StringTokenizer words = new StringTokenizer(custom);
-        while (words.hasMoreTokens()) {
-            options.add(words.nextToken());
-        }
-        return new JvmOptions(java, options);
-    }
+    private static final long SMALL_HEAP_BYTES = 256 << 20;
 
     /** The options of every program. */
     List<String> common(String libraryPath) {
@@ -78,17 +68,20 @@ record JvmOptions(int java, List<String> custom) {
 
     /** The options of a tool that needs little memory and runs briefly. */
     List<String> small() {
-        return hasCollector()
-                ? List.of("-Xmx256m", "-XX:TieredStopAtLevel=1")
-                : List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
+        return custom.hasCollector()
+                ? List.of(maxHeap(SMALL_HEAP_BYTES), "-XX:TieredStopAtLevel=1")
+                : List.of(maxHeap(SMALL_HEAP_BYTES), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
+    }
+
+    /** The JVM does not start if its maximum heap size is below the initial one. */
+    private String maxHeap(long bytes) {
+        return "-Xmx" + Math.max(bytes >> 20, (custom.initialHeapBytes() + (1 << 20) - 1) >> 20) + "m";
     }
 
     /** The limits of the heap and of direct memory for a budget. */
     List<String> limits(long budgetBytes) {
         String direct = "-XX:MaxDirectMemorySize=" + (MemoryBudget.directLimit(budgetBytes) >> 20) + "m";
-        return has("-Xmx") || has("RAMPercentage")
-                ? List.of(direct)
-                : List.of("-Xmx" + (MemoryBudget.heapLimit(budgetBytes) >> 20) + "m", direct);
+        return custom.limitsHeap() ? List.of(direct) : List.of(maxHeap(MemoryBudget.heapLimit(budgetBytes)), direct);
     }
 
     /**
@@ -99,11 +92,11 @@ record JvmOptions(int java, List<String> custom) {
      * collections less frequent. docs/decisions.md has the measurements.
      */
     List<String> collector(long budgetBytes) {
-        if (hasCollector()) {
+        if (custom.hasCollector()) {
             return List.of();
         }
         List<String> options = new ArrayList<>(List.of("-XX:+UseParallelGC"));
-        if (has("-Xmn") || has("-Xms") || has("-Xmx")) {
+        if (custom.sizesGenerations()) {
             return options;
         }
         long youngMb = MemoryBudget.heapLimit(budgetBytes) / 3 >> 20;
@@ -120,18 +113,5 @@ record JvmOptions(int java, List<String> custom) {
             }
         }
         return options;
-    }
-
-    private boolean hasCollector() {
-        for (String option : custom) {
-            if (option.startsWith("-XX:+Use") && option.endsWith("GC")) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private boolean has(String part) {
-        return String.join(" ", custom).contains(part);
     }
 }

@@ -38,7 +38,7 @@ public final class LaunchTool {
 
     LaunchTool(Map<String, String> environment) {
         this.environment = environment;
-        jvm = JvmOptions.of(Runtime.version().feature(), environment.getOrDefault("CAIRN_JAVA_OPTS", ""));
+        jvm = new JvmOptions(Runtime.version().feature(), new CustomOptions(environment));
         options = jvm.common(System.getProperty("java.library.path"));
     }
 
@@ -58,6 +58,10 @@ public final class LaunchTool {
     }
 
     String script(String name, List<String> args, MachineMemory memory) throws InterruptedException {
+        String conflict = jvm.custom().conflict();
+        if (conflict != null) {
+            return "die " + quoted(conflict) + "\n";
+        }
         if (!name.startsWith("cairn")) {
             return tool(name, args.size(), new BitSet());
         }
@@ -108,7 +112,7 @@ public final class LaunchTool {
     }
 
     private void useClassArchive(MachineMemory memory) throws InterruptedException {
-        if (variable("CAIRN_NO_ARCHIVE") != null) {
+        if (variable("CAIRN_NO_ARCHIVE") != null || jvm.custom().configuresClassSharing()) {
             return;
         }
         try {
@@ -137,7 +141,7 @@ public final class LaunchTool {
             script.append("exec 9<<<").append(quoted(consumed)).append(" || exit\n");
             words.add("-D" + PipedFiles.PROPERTY + "=/proc/self/fd/9");
         }
-        words.addAll(jvm.custom());
+        words.addAll(jvm.custom().own());
         words.addAll(main);
         script.append("exec \"$JAVA\"");
         for (String word : words) {

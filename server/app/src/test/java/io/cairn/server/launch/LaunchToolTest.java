@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -113,6 +114,52 @@ class LaunchToolTest {
         String script = script(" -Xmx1g\t-XX:+UseG1GC -Da='b ", "server");
         assertOptions(script, "-Xmx1g", "-XX:+UseG1GC", "-Da='\\''b");
         assertFalse(script.matches("(?s).*(-Xmx\\d+m|-Xmn|ParallelGC).*"), script);
+    }
+
+    private static String scriptWith(String variable, String inherited, String own, String command) throws Exception {
+        return new LaunchTool(
+                        Map.of("CAIRN_NO_ARCHIVE", "1", "CAIRN_SAVED_" + variable, inherited, "CAIRN_JAVA_OPTS", own))
+                .script("cairn", List.of(command), CONTAINER);
+    }
+
+    @Test
+    void defaultsDoNotConflictWithTheVariablesOfTheJvm() throws Exception {
+        for (String variable : List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")) {
+            for (String command : List.of("server", "status")) {
+                String script = scriptWith(variable, "\"-XX:+UseG1GC\" -Xms3g", "", command);
+                assertFalse(script.matches("(?s).*Use\\w+GC'.*"), script);
+                assertOptions(script, "-Xmx3072m");
+            }
+        }
+        assertOptions(script("-XX:InitialHeapSize=3145729k", "server"), "-Xmx3073m");
+        assertEquals(script("", "server"), scriptWith("JAVA_TOOL_OPTIONS", "-Xmx60g", "", "server"));
+    }
+
+    @Test
+    void namesTheVariablesOfOptionsThatConflict() throws Exception {
+        assertEquals(
+                "die '-XX:+UseG1GC in JDK_JAVA_OPTIONS conflicts with -XX:+UseZGC in CAIRN_JAVA_OPTS: remove one of them'\n",
+                scriptWith("JDK_JAVA_OPTIONS", "-XX:+UseG1GC", "-XX:+UseZGC", "server"));
+        assertTrue(
+                scriptWith("JAVA_TOOL_OPTIONS", "-Xms2g", "-Xmx1g", "server").startsWith("die '-Xms2g in JAVA_TOOL"));
+        assertOptions(
+                scriptWith("JAVA_TOOL_OPTIONS", "-XX:+UseG1GC", "-XX:-UseG1GC -XX:+UseZGC", "server"), "-XX:+UseZGC");
+    }
+
+    /** The JVM rejects the option, so each training run fails at once. */
+    @Test
+    void anInterruptedTrainingRunIsCleanedUpAndRepeatedOnce() throws Exception {
+        Path jar = write("cairn.jar", "");
+        Path archive = write("classes-java17.jsa", "");
+        FileTime marked = FileTime.fromMillis(4_102_444_800_000L);
+        for (String work : List.of("classes-java17.jsa.retry.1", "classes-java17.jsa.1")) {
+            Files.setLastModifiedTime(archive, marked);
+            write(work + "/data/file", "");
+            new ClassArchive(jar, 17, null).options(List.of("-XX:+NoSuchOption"), 1024 * MIB);
+            assertFalse(Files.exists(dir.resolve(work)));
+            assertEquals(
+                    work.contains("retry"), Files.getLastModifiedTime(archive).equals(marked), work);
+        }
     }
 
     @Test

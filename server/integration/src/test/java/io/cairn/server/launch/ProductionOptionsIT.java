@@ -6,6 +6,7 @@ import io.cairn.server.support.JavaCommand;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +26,8 @@ final class ProductionOptionsIT {
 
     private static void assertProductionOptions(List<String> actual) {
         // With an explicit heap size, the launcher leaves the size of the young generation to the JVM.
-        JvmOptions launcher = JvmOptions.of(Runtime.version().feature(), "-Xmx1g");
+        JvmOptions launcher =
+                new JvmOptions(Runtime.version().feature(), new CustomOptions(Map.of("CAIRN_JAVA_OPTS", "-Xmx1g")));
         List<String> missing = new ArrayList<>(launcher.common(System.getProperty("java.library.path")));
         missing.addAll(launcher.opens());
         missing.addAll(launcher.collector(4L << 30));
