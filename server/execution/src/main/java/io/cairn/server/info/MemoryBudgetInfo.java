@@ -39,7 +39,7 @@ public final class MemoryBudgetInfo {
                 fields,
                 "heap",
                 budget.heapBytes(),
-                ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getCommitted());
+                ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
         share(
                 fields,
                 "block_cache",
