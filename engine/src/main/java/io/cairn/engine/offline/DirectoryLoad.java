@@ -117,9 +117,9 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
             if (left != null && !replaces) {
                 throw new DirectoryInUseException("data directory " + data.root()
                         + (left.kind() == ResumeNote.Kind.LOAD
-                                ? " holds an interrupted load of different or modified files:\n"
-                                : " holds an interrupted restore:\n")
-                        + left.input());
+                                ? " holds an interrupted load of different or modified files: "
+                                : " holds an interrupted restore: ")
+                        + left.input().strip().replace("\n", ", "));
             }
             if (!replaces && current != null && holdsData(data, options, current)) {
                 throw new DirectoryInUseException("data directory " + data.root() + " holds data already");

@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /** Applies {@code logfile} and {@code loglevel} to the server log. */
 final class Logging {
-    private static final String PATTERN = "%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %thread %logger{0} %msg%n";
+    private static final String PATTERN =
+            "%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %thread %logger{0} %replace(%msg){'" + Printable.UNSAFE + "', ' '}%n";
 
     private Logging() {}
 

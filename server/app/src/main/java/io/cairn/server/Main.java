@@ -72,7 +72,7 @@ public final class Main {
                 return;
             }
         } catch (ConfigException | IOException e) {
-            System.err.println("Cairn could not start: " + reason(e));
+            System.err.println("Cairn could not start: " + Printable.of(reason(e)));
             System.exit(1);
         }
         try {
@@ -93,7 +93,7 @@ public final class Main {
     /** If the log goes to a file, also reports the failure on standard error, for the terminal or systemd's journal. */
     private static void reportOnStderr(Configuration configuration, Exception e) {
         if (!configuration.text(Directives.LOGFILE).isEmpty()) {
-            System.err.println("Cairn could not start: " + reason(e));
+            System.err.println("Cairn could not start: " + Printable.of(reason(e)));
         }
     }
 

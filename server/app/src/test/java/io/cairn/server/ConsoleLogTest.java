@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 /** The initial configuration of logging. */
@@ -21,6 +23,13 @@ class ConsoleLogTest {
         ConsoleLog.applyDefaults(loggers);
         assertTrue(root.getAppender("CONSOLE").isStarted());
         assertEquals(Level.INFO, loggers.getLogger(Main.class).getEffectiveLevel());
+    }
+
+    @Test
+    void aMessageCanNeitherControlTheTerminalNorAddALine() {
+        LoggingEvent event = new LoggingEvent("", root, Level.INFO, "file={}", null, new Object[] {"a\u001b[31m\r\nb"});
+        String line = new String(Logging.encoder(loggers).encode(event), StandardCharsets.UTF_8);
+        assertTrue(line.endsWith(" file=a [31m  b\n"), line);
     }
 
     @Test

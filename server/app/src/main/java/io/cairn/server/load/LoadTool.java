@@ -9,6 +9,7 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.offline.DirectoryInUseException;
 import io.cairn.engine.offline.DirectoryLoad;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.server.Printable;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -137,7 +138,7 @@ public final class LoadTool implements Callable<Integer> {
         ProgressLine line = progress;
         String message = console.tool() + ": " + text;
         if (line == null) {
-            console.messages().println(message);
+            console.messages().println(Printable.of(message));
         } else {
             line.line(message);
         }

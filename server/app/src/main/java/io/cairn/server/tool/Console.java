@@ -1,5 +1,6 @@
 package io.cairn.server.tool;
 
+import io.cairn.server.Printable;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;
@@ -8,7 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * The output of a tool: results on standard output, messages on standard error.
+ * The output of a tool: results on standard output, messages on standard error. Each call prints exactly one line, in which
+ * control characters are escaped.
  *
  * <p><i>Thread-safe.</i>
  *
@@ -35,12 +37,12 @@ public record Console(String tool, PrintStream out, PrintStream messages) {
 
     /** Prints a line of the result. */
     public void line(String format, Object... values) {
-        out.println(values.length == 0 ? format : String.format(Locale.ROOT, format, values));
+        out.println(Printable.of(values.length == 0 ? format : String.format(Locale.ROOT, format, values)));
     }
 
     /** Prints a message. */
     public void say(String text) {
-        messages.println(tool + ": " + text);
+        messages.println(tool + ": " + Printable.of(text));
     }
 
     /** Formats a size in MB, for a column of sizes. */

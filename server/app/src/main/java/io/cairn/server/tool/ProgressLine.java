@@ -1,5 +1,6 @@
 package io.cairn.server.tool;
 
+import io.cairn.server.Printable;
 import io.cairn.wal.PeriodicTask;
 import java.io.PrintStream;
 import java.util.Locale;
@@ -55,7 +56,7 @@ public final class ProgressLine implements AutoCloseable {
     }
 
     private synchronized void show() {
-        String now = text.get();
+        String now = Printable.of(text.get());
         if (now.isEmpty()) {
             return;
         }
@@ -72,7 +73,7 @@ public final class ProgressLine implements AutoCloseable {
     /** Prints a permanent line. */
     public synchronized void line(String line) {
         clear();
-        out.println(line);
+        out.println(Printable.of(line));
         out.flush();
     }
 
