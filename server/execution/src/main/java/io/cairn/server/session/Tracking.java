@@ -11,6 +11,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
@@ -37,7 +38,10 @@ public final class Tracking implements Watches.Observer {
     /** Heap overhead of a tracked key, here and in the watch table, excluding its bytes. */
     private static final int KEY_BYTES = 300;
 
-    /** Maximum number of invalidations waiting for a command of the client, which may run for a long time. */
+    /**
+     * Maximum number of invalidations waiting for a command of the client, which may run for a long time. The peak
+     * number of tracked keys is added, so that one write can name all of them.
+     */
     private static final int MAX_WAITING = 10_000;
 
     private static final Reply INVALIDATE = Reply.bulk("invalidate");
@@ -86,6 +90,8 @@ public final class Tracking implements Watches.Observer {
     private final Map<DbKey, TrackedKey> keys = new ConcurrentHashMap<>();
     private final AtomicLong heapBytes = new AtomicLong();
     private final AtomicInteger waiting = new AtomicInteger();
+    private final AtomicBoolean isNullQueued = new AtomicBoolean();
+    private volatile int peakKeys;
     private volatile Mode mode;
     private volatile boolean isBroken;
     private @Nullable Boolean caching; // the CLIENT CACHING setting for the next command
@@ -116,6 +122,7 @@ public final class Tracking implements Watches.Observer {
         mode = next;
         isBroken = false;
         waiting.set(0); // messages queued for the old redirect client may have been lost with it
+        isNullQueued.set(false);
     }
 
     /** Whether the redirect client has disconnected. */
@@ -213,6 +220,9 @@ public final class Tracking implements Watches.Observer {
         TrackedKey noted = new TrackedKey(named);
         if (keys.putIfAbsent(named, noted) == null) {
             heapBytes.addAndGet(KEY_BYTES + key.length);
+            if (keys.size() > peakKeys) {
+                peakKeys = keys.size();
+            }
             watches.add(db, key, noted);
         }
     }
@@ -270,19 +280,22 @@ public final class Tracking implements Watches.Observer {
      * being committed, it is also sent immediately.
      */
     private void invalidate(Reply stale, boolean isCommitted) {
-        int number = waiting.incrementAndGet();
-        if (number > MAX_WAITING) {
+        boolean overflows = waiting.incrementAndGet() >= MAX_WAITING + peakKeys;
+        if (overflows && isNullQueued.getAndSet(true)) {
             waiting.decrementAndGet();
-            return; // the last queued message invalidates everything
+            return; // a queued message invalidates everything
         }
         long id = mode.redirect();
         Session redirected = id == 0 ? session : sessions.apply(id);
         isBroken = redirected == null;
         Session to = redirected == null ? session : redirected;
-        Reply told = number == MAX_WAITING ? Reply.NULL : stale;
+        Reply told = overflows ? Reply.NULL : stale;
         Runnable message = redirected == null ? () -> broken(id) : () -> push(to, told);
         Runnable last = () -> {
             waiting.decrementAndGet();
+            if (overflows) {
+                isNullQueued.set(false);
+            }
             message.run();
         };
         if (isCommitted) {

@@ -12,10 +12,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -373,6 +378,32 @@ final class TrackingIT {
             await("the script is ended", () -> writer.call("SCRIPT", "KILL").equals("+OK\r\n"));
             assertTrue(reader.reply().startsWith("-ERR Script killed"));
             assertEquals(invalidation, reader.reply());
+        }
+    }
+
+    @Test
+    void oneWriteNamesEveryTrackedKey() throws IOException {
+        List<String> keys = IntStream.range(0, 15_000).mapToObj(i -> "k" + i).toList();
+        String[] read = Stream.concat(Stream.of("EXISTS"), keys.stream()).toArray(String[]::new);
+        String[] write = Stream.concat(Stream.of("MSET"), keys.stream().flatMap(key -> Stream.of(key, "v")))
+                .toArray(String[]::new);
+        Set<String> expected = keys.stream()
+                .map(key -> ">2\r\n$10\r\ninvalidate\r\n" + RawClient.request(key))
+                .collect(Collectors.toSet());
+        try (RunningServer ours = RunningServer.inMemory();
+                RawClient reader = ours.connect();
+                RawClient other = ours.connect()) {
+            reader.call("HELLO", "3");
+            reader.call("CLIENT", "TRACKING", "ON");
+            for (RawClient writer : List.of(reader, other)) {
+                reader.call(read);
+                assertEquals("+OK\r\n", writer.call(write));
+                Set<String> pushes = new HashSet<>();
+                for (String push = reader.call("PING"); !push.equals("+PONG\r\n"); push = reader.reply()) {
+                    pushes.add(push);
+                }
+                assertTrue(expected.equals(pushes), pushes.size() + " distinct invalidations");
+            }
         }
     }
 
