@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.RowCursor;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,11 @@ public abstract sealed class ElementCursor implements AutoCloseable {
     /** A cursor that skips the elements whose names are in {@code hidden}. */
     public static ElementCursor without(Set<ByteBuffer> hidden, ElementCursor all) {
         return hidden.isEmpty() ? all : new Without(hidden, all);
+    }
+
+    /** A cursor over elements that have already been read. */
+    public static ElementCursor of(List<Element> elements) {
+        return new OverList(elements);
     }
 
     /** A cursor over a set of integers. */
@@ -164,6 +170,25 @@ public abstract sealed class ElementCursor implements AutoCloseable {
         @Override
         public void close() {
             all.close();
+        }
+    }
+
+    private static final class OverList extends ElementCursor {
+        private final List<Element> elements;
+        private int index = -1;
+
+        OverList(List<Element> elements) {
+            this.elements = elements;
+        }
+
+        @Override
+        public boolean next() {
+            return ++index < elements.size();
+        }
+
+        @Override
+        public Element element() {
+            return elements.get(index);
         }
     }
 

@@ -35,6 +35,7 @@ public final class HashEdit {
     private @Nullable PackedEdit packed;
     private long version;
     private long count;
+    private FieldOrder order = new FieldOrder();
     private boolean modified;
     private boolean metaChanged;
     private long firstMillis;
@@ -53,6 +54,7 @@ public final class HashEdit {
         } else if (MetaRow.inRows(row)) {
             version = MetaRow.version(row);
             count = ElementRows.count(row);
+            order = new FieldOrder(row);
         } else {
             packed = new PackedEdit(isTimed() ? PackedFields.STRIDE : 2, row, MetaRow.payloadStart(row));
         }
@@ -130,6 +132,7 @@ public final class HashEdit {
     private void outgrow() {
         if (encoding != Encoding.HASHTABLE) {
             moveToRows();
+            order.drop();
             encoding = Encoding.HASHTABLE;
             metaChanged = true;
         }
@@ -145,6 +148,7 @@ public final class HashEdit {
             count++;
             metaChanged = true;
         }
+        metaChanged |= order.put(rowKey, field, value, isNew);
         return isNew;
     }
 
@@ -164,6 +168,7 @@ public final class HashEdit {
             }
             forgetTime(field);
             batch.rows().delete(Family.ROWS, rowKey);
+            order.remove(rowKey);
             count--;
             metaChanged = true;
         }
@@ -178,7 +183,9 @@ public final class HashEdit {
         for (FieldTimes.ExpiredField field : due.fields()) {
             batch.rows().delete(Family.SCORES, field.byTime());
             batch.rows().delete(Family.SCORES, field.byField(version));
-            batch.rows().delete(Family.ROWS, field.rowKey(version));
+            byte[] rowKey = field.rowKey(version);
+            batch.rows().delete(Family.ROWS, rowKey);
+            order.remove(rowKey);
         }
         count -= due.fields().size();
         byte[] next = due.next();
@@ -263,11 +270,15 @@ public final class HashEdit {
         }
         version = batch.rows().newVersionOfElements();
         count = small.count();
+        order = new FieldOrder();
         Packed all = small.reader();
         while (all.next()) {
             byte[] field = all.copy();
             all.next();
-            batch.rows().putNew(Family.ROWS, ElementRows.key(version, field), LongMemberKey.value(field, all.copy()));
+            byte[] rowKey = ElementRows.key(version, field);
+            byte[] value = all.copy();
+            batch.rows().putNew(Family.ROWS, rowKey, LongMemberKey.value(field, value));
+            order.put(rowKey, field, value, true);
             if (isTimed()) {
                 all.next();
                 FieldTimes.change(batch, version, field, NEVER, PackedFields.time(all));
@@ -300,7 +311,7 @@ public final class HashEdit {
     private void storeRows() {
         long first = timesChanged ? FieldTimes.first(batch, version) : firstMillis;
         if (metaChanged || first != firstMillis) {
-            byte[] row = ElementRows.meta(ValueType.HASH, encoding, expireAtMillis, version, count);
+            byte[] row = order.meta(encoding, expireAtMillis, version, count);
             batch.set(db, key, first == NEVER ? row : MetaRow.withFieldsExpiry(row, first));
             firstMillis = first;
         } else {

@@ -1,6 +1,5 @@
 package io.cairn.engine.types.hash;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
@@ -30,6 +29,7 @@ final class HashLoader implements CollectionLoader {
     private @Nullable PackedEdit packed = new PackedEdit(2);
     private long version;
     private long count;
+    private final FieldOrder order = new FieldOrder();
     private long firstMillis = FieldTimes.NEVER;
 
     HashLoader(RowBatch batch, LongSupplier versions, long expireAtMillis, long count, Limits limits) {
@@ -82,7 +82,9 @@ final class HashLoader implements CollectionLoader {
     }
 
     private void putRow(byte[] field, byte[] value, long dueMillis) {
-        batch.put(Family.ROWS, ElementRows.key(version, field), LongMemberKey.value(field, value));
+        byte[] rowKey = ElementRows.key(version, field);
+        batch.put(Family.ROWS, rowKey, LongMemberKey.value(field, value));
+        order.put(rowKey, field, value, true);
         if (dueMillis != FieldTimes.NEVER) {
             batch.put(Family.SCORES, FieldTimes.byField(version, field), FieldTimes.bytes(dueMillis));
             batch.put(Family.SCORES, FieldTimes.byTime(version, dueMillis, field), FieldTimes.mark(field));
@@ -95,6 +97,7 @@ final class HashLoader implements CollectionLoader {
         if (small != null) {
             moveToRows(small);
         }
+        order.drop();
         encoding = Encoding.HASHTABLE;
     }
 
@@ -122,7 +125,7 @@ final class HashLoader implements CollectionLoader {
                     ? PackedFields.row(small, expireAtMillis)
                     : HashEdit.packedRow(small, expireAtMillis);
         }
-        byte[] row = ElementRows.meta(ValueType.HASH, encoding, expireAtMillis, version, count);
+        byte[] row = order.meta(encoding, expireAtMillis, version, count);
         return firstMillis == FieldTimes.NEVER ? row : MetaRow.withFieldsExpiry(row, firstMillis);
     }
 }

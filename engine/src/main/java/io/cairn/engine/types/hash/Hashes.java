@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The reported encoding depends only on the thresholds of {@link Limits}: {@code listpack} up to them (packed, or in
  * rows because of its size) and {@code hashtable} (always in rows) beyond them. Neither conversion is ever reversed.
- * Packed fields keep their insertion order. Reads take the meta row returned by {@link CommandBatch#read}, and changes
- * go through a {@link HashEdit}.
+ * A {@code listpack} keeps its insertion order, also in rows ({@link FieldOrder}). Reads take the meta row returned by
+ * {@link CommandBatch#read}, and changes go through a {@link HashEdit}.
  *
  * <p>A hash with expiring fields stores the earliest expiry in its meta row ({@link MetaRow#fieldsExpireAtMillis}), and
  * until that time it is read like any other. The expiry times follow the packed fields ({@link PackedFields}) or have
@@ -102,7 +102,7 @@ public final class Hashes {
     /** A cursor over all unexpired fields. */
     public static ElementCursor cursor(CommandBatch batch, byte[] row) {
         if (MetaRow.inRows(row)) {
-            ElementCursor all = ElementCursor.rows(batch, row);
+            ElementCursor all = cursorOverRows(batch, row);
             return hides(batch, row) ? ElementCursor.without(due(batch, row), all) : all;
         }
         if (!PackedFields.is(row)) {
@@ -114,9 +114,22 @@ public final class Hashes {
     /** A cursor over all fields, including expired ones. */
     public static ElementCursor cursorOverAll(CommandBatch batch, byte[] row) {
         if (MetaRow.inRows(row)) {
-            return ElementCursor.rows(batch, row);
+            return cursorOverRows(batch, row);
         }
         return PackedFields.is(row) ? ElementCursor.timed(row, Long.MIN_VALUE) : ElementCursor.packed(row, STRIDE);
+    }
+
+    private static ElementCursor cursorOverRows(CommandBatch batch, byte[] row) {
+        if (!FieldOrder.isIn(row)) {
+            return ElementCursor.rows(batch, row);
+        }
+        List<Element> fields = new ArrayList<>();
+        try (ElementCursor all = ElementCursor.rows(batch, row)) {
+            while (all.next()) {
+                fields.add(all.element());
+            }
+        }
+        return ElementCursor.of(FieldOrder.sorted(row, fields, field -> field));
     }
 
     private static Set<ByteBuffer> due(CommandBatch batch, byte[] row) {
@@ -141,13 +154,13 @@ public final class Hashes {
     }
 
     /**
-     * Visits at least {@code count} fields, or all fields of a packed hash.
+     * Visits at least {@code count} fields, or all fields of a hash that keeps its insertion order.
      *
      * @param cursor 0, or the result of the previous call
      * @return the cursor at which to resume, or 0 at the end
      */
     public static long scan(CommandBatch batch, byte[] row, long cursor, long count, ElementVisitor visitor) {
-        if (MetaRow.inRows(row)) {
+        if (MetaRow.inRows(row) && !FieldOrder.isIn(row)) {
             boolean hides = hides(batch, row);
             return ElementRows.scan(batch, row, cursor, count, element -> {
                 byte[] field = hides ? Arrays.copyOfRange(element.bytes(), element.start(), element.end()) : null;
@@ -221,17 +234,30 @@ public final class Hashes {
         }
         if (!MetaRow.inRows(row)) {
             drainPacked(row, first != MetaRow.NO_EXPIRY, sink);
-        } else if (first == MetaRow.NO_EXPIRY) {
-            try (RowCursor rows = rows(row, view)) {
-                for (rows.seekToFirst(); rows.valid(); rows.next()) {
-                    Element pair = ElementRows.element(rows.key(), rows.value());
-                    sink.pair(pair.member(), pair.value());
-                }
+        } else if (FieldOrder.isIn(row)) {
+            List<Field> fields = new ArrayList<>();
+            visitRows(row, view, fields::add);
+            for (Field field : FieldOrder.sorted(row, fields, Field::pair)) {
+                field.sendTo(sink, first != MetaRow.NO_EXPIRY);
             }
         } else {
-            drainTimed(row, view, sink);
+            visitRows(row, view, field -> field.sendTo(sink, first != MetaRow.NO_EXPIRY));
         }
         sink.end();
+    }
+
+    private record Field(Element pair, long expireAtMillis) {
+        void sendTo(EntrySink sink, boolean timed) throws IOException {
+            if (timed) {
+                sink.timedPair(pair.member(), pair.value(), expireAtMillis);
+            } else {
+                sink.pair(pair.member(), pair.value());
+            }
+        }
+    }
+
+    private interface FieldVisitor {
+        void visit(Field field) throws IOException;
     }
 
     private static RowCursor rows(byte[] row, RowView view) {
@@ -258,23 +284,26 @@ public final class Hashes {
     }
 
     /** Merges the field rows with the expiry rows, which are both in hash order. */
-    private static void drainTimed(byte[] row, RowView view, EntrySink sink) throws IOException {
+    private static void visitRows(byte[] row, RowView view, FieldVisitor visitor) throws IOException {
         long version = MetaRow.version(row);
         try (RowCursor rows = rows(row, view);
-                RowCursor times = view.cursor(
-                        Family.SCORES,
-                        FieldTimes.fieldsStart(version),
-                        FieldTimes.timesStart(version),
-                        ReadOptions.DISK)) {
-            times.seekToFirst();
+                RowCursor times = MetaRow.fieldsExpireAtMillis(row) == MetaRow.NO_EXPIRY
+                        ? null
+                        : view.cursor(
+                                Family.SCORES,
+                                FieldTimes.fieldsStart(version),
+                                FieldTimes.timesStart(version),
+                                ReadOptions.DISK)) {
+            if (times != null) {
+                times.seekToFirst();
+            }
             for (rows.seekToFirst(); rows.valid(); rows.next()) {
                 long time = FieldTimes.NEVER;
-                if (times.valid() && FieldTimes.isOf(times.key(), rows.key())) {
+                if (times != null && times.valid() && FieldTimes.isOf(times.key(), rows.key())) {
                     time = FieldTimes.at(times.value(), 0);
                     times.next();
                 }
-                Element pair = ElementRows.element(rows.key(), rows.value());
-                sink.timedPair(pair.member(), pair.value(), time);
+                visitor.visit(new Field(ElementRows.element(rows.key(), rows.value()), time));
             }
         }
     }

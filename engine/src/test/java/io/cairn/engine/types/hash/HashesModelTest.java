@@ -167,7 +167,7 @@ public class HashesModelTest extends CollectionModelTest<HashesModelTest.Model> 
     private static void assertFields(Model model, List<String> found) {
         List<String> expected = new ArrayList<>();
         model.fields.forEach((name, value) -> expected.add(name + "=" + value));
-        if (model.inRows) {
+        if (model.large) {
             Collections.sort(expected);
             Collections.sort(found);
         }
