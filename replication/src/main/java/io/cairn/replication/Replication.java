@@ -16,7 +16,6 @@ import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.replication.replica.TakeOverListener;
 import java.io.IOException;
 import java.util.Collection;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +37,7 @@ public final class Replication {
     private final ReplicaFeeds feeds;
     private final LinkContext context;
     private final ObjIntConsumer<String> primaryChanged;
-    private final AtomicLong earlierConnects = new AtomicLong();
+
     private final EngineNode node;
     private final Voter voter;
     private final Leader leader;
@@ -123,11 +122,6 @@ public final class Replication {
         return link;
     }
 
-    /** The connection attempts of all links before the current one. */
-    public long earlierConnects() {
-        return earlierConnects.get();
-    }
-
     /** Whether this node is a replica whose link is down, in which case it cannot accept new replicas. */
     public boolean isLinkDown() {
         ReplicaLink current = link;
@@ -135,15 +129,16 @@ public final class Replication {
     }
 
     /**
-     * Implements REPLICAOF host port. Returns false if that node is already the primary. Requests a full resync if the
-     * stream contained a command that cannot be applied here, or one that failed and was skipped, or if a data file is corrupt.
+     * Implements REPLICAOF host port. Returns false if that node is already the primary, unless its last snapshot was
+     * rejected. Requests a full resync if the stream contained a command that cannot be applied here, or one that
+     * failed and was skipped, or if a data file is corrupt.
      */
     public boolean follow(String host, int port) {
         ReplicaLink current = link;
         boolean forceFullResync = engine.applier().stopped() != null
                 || engine.keyspace().divergence().first() != null
                 || !engine.keyspace().store().corruption().files().isEmpty();
-        if (!forceFullResync && current != null && current.isTo(host, port)) {
+        if (!forceFullResync && current != null && current.isTo(host, port) && current.rejection() == null) {
             return false;
         }
         begin(host, port, forceFullResync);
@@ -323,7 +318,7 @@ public final class Replication {
         ReplicaLink current = link;
         link = null;
         if (current != null) {
-            earlierConnects.addAndGet(current.statistics().connects());
+
             current.stop();
         }
     }

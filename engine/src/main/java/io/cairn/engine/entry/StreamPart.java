@@ -1,17 +1,20 @@
 package io.cairn.engine.entry;
 
+import java.nio.ByteBuffer;
+import java.util.Set;
+
 /**
  * One part of a stream that is being sent to an {@link EntrySink}.
  *
  * <p>The parts appear in the same order as in an RDB file:
  *
  * <pre>
- *   stream   := [Head] Entry* State ( Group Pending* Consumers ( Consumer Claimed* )* )*
+ *   stream   := [Head] Entry* State ( Group Pending* Consumers ( Consumer Claimed* )* Nacked* )*
  *               [ Producers ( Producer Message* )* Sent ]
  * </pre>
  *
  * <p>Entries, and the pending entries of each group and consumer, are in ascending ID order. Each pending entry of a
- * group is claimed by exactly one of its consumers.
+ * group is either claimed by exactly one of its consumers or nacked. Nacked entries are in the order of their release.
  *
  * <p><i>Immutable.</i>
  */
@@ -22,8 +25,14 @@ public sealed interface StreamPart {
      * @param widestBytes an upper bound on the total size of one entry's fields and values
      * @param plain whether no entry was ever deleted and each group's read count can be derived from its last ID
      * @param producers whether {@link Producers} will follow
+     * @param nackedIn the names of the groups that have {@link Nacked} entries
      */
-    record Head(int widestBytes, boolean plain, boolean producers) implements StreamPart {}
+    record Head(int widestBytes, boolean plain, boolean producers, Set<ByteBuffer> nackedIn) implements StreamPart {
+        /** Describes a stream without nacked entries. */
+        public Head(int widestBytes, boolean plain, boolean producers) {
+            this(widestBytes, plain, producers, Set.of());
+        }
+    }
 
     /** An entry, with alternating fields and values. */
     record Entry(StreamId id, byte[][] words) implements StreamPart {}
@@ -110,6 +119,9 @@ public sealed interface StreamPart {
 
     /** A pending entry that the consumer owns. */
     record Claimed(StreamId id) implements StreamPart {}
+
+    /** A pending entry that XNACK has released, and that belongs to no consumer. */
+    record Nacked(StreamId id) implements StreamPart {}
 
     /**
      * The settings of idempotent producers, whose message IDs are tracked so that a retry is not added twice.

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param backupFollower backup-follower: see {@link Capabilities#BACKUP_FOLLOWER}
  * @param fullSyncBytesPerSecond repl-full-sync-max-bytes-per-second, or 0 for no limit
  * @param fullSyncRetentionMillis repl-full-sync-retention-seconds: how long an interrupted full resync can be resumed
+ * @param skipUnsupportedKeys skip-unsupported-keys: leave out the arrays and module values of a snapshot
  */
 public record ReplicationSettings(
         int listeningPort,
@@ -35,10 +36,11 @@ public record ReplicationSettings(
         @Nullable String clusterNodeId,
         boolean backupFollower,
         long fullSyncBytesPerSecond,
-        long fullSyncRetentionMillis) {
+        long fullSyncRetentionMillis,
+        boolean skipUnsupportedKeys) {
     /** The defaults for a node that listens on the given port. */
     public static ReplicationSettings defaults(int listeningPort) {
         return new ReplicationSettings(
-                listeningPort, null, null, null, 60_000, 10_000, true, 16L << 30, 16, null, false, 0, 1_800_000);
+                listeningPort, null, null, null, 60_000, 10_000, true, 16L << 30, 16, null, false, 0, 1_800_000, false);
     }
 }

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LinkStatistics {
     private final AtomicLong connects = new AtomicLong();
+    private final AtomicLong currentConnects = new AtomicLong();
     private final AtomicLong pastDownMillis = new AtomicLong();
     private final AtomicLong partialResyncs = new AtomicLong();
     private final AtomicLong fullResyncs = new AtomicLong();
@@ -41,6 +42,11 @@ public final class LinkStatistics {
     /** The number of connection attempts. */
     public long connects() {
         return connects.get();
+    }
+
+    /** The number of connection attempts since a working link was last lost. */
+    public long currentConnects() {
+        return currentConnects.get();
     }
 
     /** The number of partial resyncs that this link has completed. */
@@ -100,6 +106,7 @@ public final class LinkStatistics {
 
     void connecting() {
         connects.incrementAndGet();
+        currentConnects.incrementAndGet();
     }
 
     void up(long nowMillis) {
@@ -108,6 +115,7 @@ public final class LinkStatistics {
     }
 
     void down(long nowMillis) {
+        currentConnects.set(0);
         downSinceMillis = nowMillis;
     }
 

@@ -7,12 +7,15 @@ import io.cairn.engine.replay.StreamEndedException;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.StoreFullException;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.peer.SyncProgress;
 import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.snapshot.chunk.CorruptChunkException;
+import io.cairn.snapshot.rdb.CorruptRdbException;
+import io.cairn.snapshot.rdb.RdbException;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
@@ -52,6 +55,7 @@ public final class ReplicaLink {
     private volatile LinkState state = LinkState.CONNECT;
     private volatile long lastReceivedMillis;
     private volatile boolean stopped;
+    private volatile @Nullable String rejection;
     private volatile @Nullable Download transfer; // null until the snapshot is announced
 
     private @Nullable PeerChannel channel;
@@ -168,6 +172,11 @@ public final class ReplicaLink {
     /** The free disk space required before the link requests a snapshot again, or 0 if it is not waiting for space. */
     public long neededBytes() {
         return space.neededBytes();
+    }
+
+    /** Why the last snapshot could not be loaded, or null if the link has synchronized since or none has failed. */
+    public @Nullable String rejection() {
+        return rejection;
     }
 
     /** The report of the node that this link follows, as of the handshake, or null if it sent none. */
@@ -610,6 +619,7 @@ public final class ReplicaLink {
 
     private void goOnline(String reason) throws IOException {
         backoff.reset();
+        rejection = null;
         resync.online();
         int current = attempt;
         stream = LinkStream.open(
@@ -672,11 +682,20 @@ public final class ReplicaLink {
                     port,
                     cause.getMessage(),
                     cause);
-            backoff.lengthen();
+            if (cause instanceof StoreFullException) {
+                backoff.lengthen(); // the link also waits for free space
+            } else {
+                rejected(cause);
+            }
             transfer = null;
             disconnect("snapshot rejected: " + cause.getMessage());
             space.failed(cause);
         }
+    }
+
+    private void rejected(Throwable cause) {
+        rejection = String.valueOf(cause.getMessage()).replaceAll("\\p{Cntrl}", " ");
+        backoff.snapshotRejected(cause instanceof RdbException && !(cause instanceof CorruptRdbException));
     }
 
     private void install(Staging staging, ByteBuffer rest, long keys, long bytes) {
@@ -691,6 +710,7 @@ public final class ReplicaLink {
         } catch (IOException | RuntimeException | Error e) {
             LOG.error("cannot install the snapshot primary={}:{}", host, port, e);
             staging.close();
+            rejected(e);
             disconnect("cannot install the snapshot: " + e.getMessage());
             return;
         }

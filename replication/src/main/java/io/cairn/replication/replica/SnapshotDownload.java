@@ -1,7 +1,9 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.directory.Staging;
+import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.peer.SyncProgress;
+import io.cairn.snapshot.rdb.RdbReadOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -91,12 +93,15 @@ final class SnapshotDownload implements Download {
             progress = new SyncProgress(0, totalBytes, context.clock());
             space.require(totalBytes);
         }
+        ReplicationSettings settings = context.settings().get();
         SnapshotReception begun = new SnapshotReception(
                 context.engine(),
                 point.id(),
                 point.offset(),
                 mark,
-                context.settings().get().databases(),
+                RdbReadOptions.DEFAULT
+                        .withDatabases(settings.databases())
+                        .withSkipUnsupported(settings.skipUnsupportedKeys()),
                 new Outcome());
         reception = begun;
         context.snapshots().execute(begun);

@@ -45,7 +45,7 @@ final class SnapshotReception implements Runnable {
     private final String id;
     private final long offset;
     private final byte @Nullable [] mark;
-    private final int databases;
+    private final RdbReadOptions options;
     private final Outcome outcome;
 
     private final ReentrantLock lock = new ReentrantLock();
@@ -58,12 +58,13 @@ final class SnapshotReception implements Runnable {
     private boolean starved;
 
     /** @param mark the EOF mark that follows the snapshot, or null if the link knows its length */
-    SnapshotReception(Engine engine, String id, long offset, byte @Nullable [] mark, int databases, Outcome outcome) {
+    SnapshotReception(
+            Engine engine, String id, long offset, byte @Nullable [] mark, RdbReadOptions options, Outcome outcome) {
         this.engine = engine;
         this.id = id;
         this.offset = offset;
         this.mark = mark;
-        this.databases = databases;
+        this.options = options;
         this.outcome = outcome;
     }
 
@@ -121,7 +122,7 @@ final class SnapshotReception implements Runnable {
         Staging staging = null;
         try {
             staging = engine.stage(id, offset);
-            RdbReader reader = new RdbReader(this::take, RdbReadOptions.DEFAULT.withDatabases(databases));
+            RdbReader reader = new RdbReader(this::take, options);
             RdbFields fields = new RdbFields();
             reader.read(staging.sink(), fields);
             ByteBuffer rest = withoutMark(reader.rest());

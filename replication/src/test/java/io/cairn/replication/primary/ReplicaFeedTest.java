@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReplicaFeedTest {
     private static final long NOW = 1_000_000;
     private static final ReplicationSettings SETTINGS =
-            new ReplicationSettings(1, null, null, null, 60_000, 10_000, true, 1 << 30, 16, null, false, 0, 0);
+            new ReplicationSettings(1, null, null, null, 60_000, 10_000, true, 1 << 30, 16, null, false, 0, 0, false);
 
     private final SimpleCommands commands = new SimpleCommands();
 
@@ -211,7 +211,7 @@ class ReplicaFeedTest {
             ReplicaFeeds feeds = new ReplicaFeeds(
                     engine,
                     () -> new ReplicationSettings(
-                            1, null, null, null, 60_000, 1L << 40, true, most.get(), 16, null, false, 0, 0),
+                            1, null, null, null, 60_000, 1L << 40, true, most.get(), 16, null, false, 0, 0, false),
                     task -> new Thread(task).start());
             for (long wait = 3_000; wait <= 12_000; wait *= 2) {
                 Peer peer = new Peer();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
@@ -29,7 +30,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -207,6 +210,46 @@ class ReplicaLinkTest {
         onSnapshot.remove().run();
         run();
         assertEquals(1, link.statistics().fullResyncs());
+    }
+
+    private void offer(String snapshot) {
+        synchronize("");
+        answer("+FULLRESYNC " + PRIMARY + " 5000\r\n$" + snapshot.length() + "\r\n" + snapshot);
+        onSnapshot.remove().run();
+        run();
+    }
+
+    /** Advances the clock until the link reconnects, and returns the seconds that this takes. */
+    private int secondsToNextAttempt() {
+        int seconds = 0;
+        for (; link.state() == LinkState.CONNECT; seconds++) {
+            clock.addAndGet(1000);
+            link.tick();
+        }
+        return seconds;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"REDIS0060", "REDIS0014\7\1k", "REDIS0014\34\1k", "REDIS0009\376\77"})
+    void waitsMinutesAfterASnapshotThatCanNeverBeLoaded(String unloadable) throws IOException {
+        follow();
+        offer(unloadable);
+        assertNotNull(link.rejection());
+        assertEquals(300, secondsToNextAttempt());
+        offer(snapshot());
+        assertEquals(LinkState.CONNECTED, link.state());
+        assertNull(link.rejection());
+    }
+
+    @Test
+    void doublesTheDelayAfterEachCorruptSnapshot() {
+        follow();
+        List<Integer> delays = new ArrayList<>();
+        for (int attempt = 0; attempt < 10; attempt++) {
+            offer("REDIS0009\310");
+            delays.add(secondsToNextAttempt());
+        }
+        assertEquals(List.of(2, 3, 5, 10, 20, 40, 80, 160, 300, 300), delays);
     }
 
     /** A real Redis takes one id, and would fork for a snapshot if it were the wrong one. */

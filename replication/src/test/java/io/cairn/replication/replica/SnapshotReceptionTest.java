@@ -14,6 +14,7 @@ import io.cairn.engine.directory.Staging;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOutput;
+import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
 import io.cairn.snapshot.rdb.RdbWriter;
 import java.io.ByteArrayOutputStream;
@@ -69,7 +70,8 @@ class SnapshotReceptionTest {
     /** Receives in pieces of {@code pieceBytes}; {@code mark} null: of a length that was announced. */
     private Result receive(byte[] sent, int pieceBytes, byte @Nullable [] mark) throws InterruptedException {
         Result result = new Result();
-        SnapshotReception reception = new SnapshotReception(engine, "a".repeat(40), 100, mark, 16, result);
+        SnapshotReception reception =
+                new SnapshotReception(engine, "a".repeat(40), 100, mark, RdbReadOptions.DEFAULT, result);
         Thread thread = new Thread(reception, "snapshot");
         thread.start();
         for (int at = 0; at < sent.length; at += pieceBytes) {

@@ -124,7 +124,8 @@ final class SimulatedNode {
                 null,
                 false,
                 0,
-                3_000);
+                3_000,
+                false);
         ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> settings, world::snapshot);
         replication = new Replication(
                 engine,

@@ -54,7 +54,7 @@ public final class ChunkDecoder {
 
     /** Sends all keys to a sink, which must call {@link #checkOrder} for each. */
     public void decode(EntrySink sink, int databases, RdbReadOptions.Heap heap) throws IOException {
-        RdbReader reader = new RdbReader(this::read, new RdbReadOptions(databases, false, BUFFER_BYTES, heap));
+        RdbReader reader = new RdbReader(this::read, new RdbReadOptions(databases, false, false, BUFFER_BYTES, heap));
         reader.read(sink, RdbEvents.NONE);
         if (!isAtTrailer || data.hasRemaining() || reader.rest().hasRemaining()) {
             throw new CorruptChunkException("the data contains the end of an RDB stream");

@@ -177,6 +177,8 @@ public abstract class KeyDigests implements EntrySink {
             keyHash.add(consumer.name()).add(consumer.pending());
         } else if (part instanceof StreamPart.Claimed claimed) {
             add(claimed.id());
+        } else if (part instanceof StreamPart.Nacked nacked) {
+            add(nacked.id());
         } else {
             producerPart(part);
         }

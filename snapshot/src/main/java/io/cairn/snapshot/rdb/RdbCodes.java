@@ -2,7 +2,7 @@ package io.cairn.snapshot.rdb;
 
 /** The constants of the RDB format: opcodes, value types, and length and string encodings. */
 final class RdbCodes {
-    static final int NEWEST_READ = 13;
+    static final int NEWEST_READ = 14;
     static final int WRITTEN = 9;
     /** The RDB version of Valkey 9, which is numbered independently of Redis. */
     static final int VALKEY = 80;
@@ -32,6 +32,7 @@ final class RdbCodes {
     static final int TYPE_ZSET = 3;
     static final int TYPE_HASH = 4;
     static final int TYPE_ZSET_2 = 5;
+    static final int TYPE_MODULE = 7;
     static final int TYPE_HASH_ZIPMAP = 9;
     static final int TYPE_LIST_ZIPLIST = 10;
     static final int TYPE_SET_INTSET = 11;
@@ -50,6 +51,8 @@ final class RdbCodes {
     static final int TYPE_HASH_METADATA = 24;
     static final int TYPE_HASH_LISTPACK_EX = 25;
     static final int TYPE_STREAM_4 = 26;
+    static final int TYPE_STREAM_5 = 27;
+    static final int TYPE_ARRAY = 28;
     /** Valkey's meaning of type 22. */
     static final int TYPE_VALKEY_HASH_2 = 22;
 
@@ -68,13 +71,18 @@ final class RdbCodes {
     static final int MODULE_DOUBLE = 4;
     static final int MODULE_STRING = 5;
 
+    static final int ARRAY_STRING = 0;
+    static final int ARRAY_INTEGER = 1;
+    static final int ARRAY_DOUBLE = 2;
+    static final int ARRAY_SHORT_STRING = 3;
+
     static final int QUICKLIST_PLAIN = 1;
     static final int QUICKLIST_PACKED = 2;
 
     private RdbCodes() {}
 
     static boolean isSupportedType(int type) {
-        return type >= 0 && type <= TYPE_ZSET_2 || type >= TYPE_HASH_ZIPMAP && type <= TYPE_STREAM_4;
+        return type >= 0 && type <= TYPE_ZSET_2 || type >= TYPE_HASH_ZIPMAP && type <= TYPE_STREAM_5;
     }
 
     /** The name of a type in messages. */
@@ -87,14 +95,15 @@ final class RdbCodes {
             case TYPE_HASH -> "hash";
             case TYPE_ZSET_2 -> "sorted set";
             case 6 -> "pre-GA module value";
-            case 7 -> "module value";
+            case TYPE_ARRAY -> "array";
+            case TYPE_MODULE -> "module value";
             case TYPE_HASH_ZIPMAP -> "zipmap hash";
             case TYPE_LIST_ZIPLIST -> "ziplist list";
             case TYPE_SET_INTSET -> "intset set";
             case TYPE_ZSET_ZIPLIST -> "ziplist sorted set";
             case TYPE_HASH_ZIPLIST -> "ziplist hash";
             case TYPE_LIST_QUICKLIST -> "quicklist of ziplists";
-            case TYPE_STREAM, TYPE_STREAM_2, TYPE_STREAM_3, TYPE_STREAM_4 -> "stream";
+            case TYPE_STREAM, TYPE_STREAM_2, TYPE_STREAM_3, TYPE_STREAM_4, TYPE_STREAM_5 -> "stream";
             case TYPE_HASH_LISTPACK -> "listpack hash";
             case TYPE_ZSET_LISTPACK -> "listpack sorted set";
             case TYPE_LIST_QUICKLIST_2 -> "quicklist of listpacks";

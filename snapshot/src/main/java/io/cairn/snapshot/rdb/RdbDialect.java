@@ -18,7 +18,7 @@ public enum RdbDialect {
     /** Hash field expiration as Valkey has written it since 9.0. */
     VALKEY_9,
 
-    /** The features of Redis 8.6: hash field expiration, and streams with idempotent producer state. */
+    /** Hash field expiration, streams with idempotent producer state (Redis 8.6) and nacked entries (Redis 8.8). */
     NEWEST;
 
     /** Whether the dialect can encode hash field expiration. */

@@ -9,10 +9,11 @@ import java.io.IOException;
  *
  * @param databases number of databases; higher indexes are rejected
  * @param checksum whether to verify the checksum; a stream without one is accepted
+ * @param skipUnsupported whether arrays and module values are skipped and logged instead of refused
  * @param bufferBytes size of the read buffer
  * @param heap is asked before a key or an element of more than a megabyte is read into the heap
  */
-public record RdbReadOptions(int databases, boolean checksum, int bufferBytes, Heap heap) {
+public record RdbReadOptions(int databases, boolean checksum, boolean skipUnsupported, int bufferBytes, Heap heap) {
     /** Controls the heap that a reader uses. */
     @FunctionalInterface
     public interface Heap {
@@ -24,7 +25,7 @@ public record RdbReadOptions(int databases, boolean checksum, int bufferBytes, H
     }
 
     /** The defaults: 16 databases, with checksum verification. */
-    public static final RdbReadOptions DEFAULT = new RdbReadOptions(16, true, 256 << 10, Heap.UNLIMITED);
+    public static final RdbReadOptions DEFAULT = new RdbReadOptions(16, true, false, 256 << 10, Heap.UNLIMITED);
 
     /** Validates the ranges. */
     public RdbReadOptions {
@@ -35,16 +36,21 @@ public record RdbReadOptions(int databases, boolean checksum, int bufferBytes, H
 
     /** Returns a copy with the given number of databases. */
     public RdbReadOptions withDatabases(int count) {
-        return new RdbReadOptions(count, checksum, bufferBytes, heap);
+        return new RdbReadOptions(count, checksum, skipUnsupported, bufferBytes, heap);
     }
 
     /** Returns a copy with checksum verification enabled or disabled. */
     public RdbReadOptions withChecksum(boolean verify) {
-        return new RdbReadOptions(databases, verify, bufferBytes, heap);
+        return new RdbReadOptions(databases, verify, skipUnsupported, bufferBytes, heap);
     }
 
     /** Returns a copy with the given buffer size. */
     public RdbReadOptions withBufferBytes(int bytes) {
-        return new RdbReadOptions(databases, checksum, bytes, heap);
+        return new RdbReadOptions(databases, checksum, skipUnsupported, bytes, heap);
+    }
+
+    /** Returns a copy that skips or refuses arrays and module values. */
+    public RdbReadOptions withSkipUnsupported(boolean skip) {
+        return new RdbReadOptions(databases, checksum, skip, bufferBytes, heap);
     }
 }

@@ -15,10 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads one RDB stream of version 1 to 13, or Valkey's version 80, and passes its keys to a sink.
+ * Reads one RDB stream of version 1 to 14, or Valkey's version 80, and passes its keys to a sink.
  *
  * <ul>
  *   <li>Strings, lists, sets, sorted sets and hashes are supported in every encoding that Redis has written.
+ *   <li>An array or a module value is refused with the name of its key, or skipped and logged if the options say so.
  *   <li>The input is untrusted. Invalid data causes a {@link CorruptRdbException}, and memory is allocated only for
  *       bytes that have arrived.
  *   <li>For a plain collection, the {@code count} passed to the sink's {@code begin} is the unverified count from the
@@ -37,12 +38,16 @@ import org.slf4j.LoggerFactory;
 public final class RdbReader {
     private static final Logger log = LoggerFactory.getLogger(RdbReader.class);
 
+    /** The newest RDB version of Redis that can be read. */
+    public static final int NEWEST_VERSION = RdbCodes.NEWEST_READ;
+
     private final RdbSource source;
     private final RdbReadOptions options;
     private int version;
     private int db;
     private long keys;
     private long emptyKeys;
+    private long skippedKeys;
     private long resumePosition;
     private int resumeDb;
 
@@ -105,6 +110,9 @@ public final class RdbReader {
                     verifyChecksum();
                     if (emptyKeys > 0) {
                         log.warn("empty keys skipped count={}", emptyKeys);
+                    }
+                    if (skippedKeys > 0) {
+                        log.warn("keys of unsupported types skipped count={}", skippedKeys);
                     }
                     return source.position();
                 }
@@ -253,12 +261,47 @@ public final class RdbReader {
         }
         byte[] key = source.string();
         if (!isSupported) {
-            throw new UnsupportedRdbTypeException(type, RdbCodes.typeName(type), KeyText.of(key), source.position());
-        }
-        if (values.read(type, db, key, expireAtMillis)) {
+            skipValue(type, key);
+        } else if (values.read(type, db, key, expireAtMillis)) {
             keys++;
         } else {
             emptyKeys++;
+        }
+    }
+
+    private void skipValue(int type, byte[] key) throws IOException {
+        boolean isSkippable = type == RdbCodes.TYPE_MODULE || type == RdbCodes.TYPE_ARRAY && version != RdbCodes.VALKEY;
+        if (!isSkippable || !options.skipUnsupported()) {
+            throw new UnsupportedRdbTypeException(type, isSkippable, db, KeyText.of(key), source.position());
+        }
+        if (type == RdbCodes.TYPE_MODULE) {
+            source.skipNumber(); // the module's ID
+            skipTagged();
+        } else {
+            skipArray();
+        }
+        skippedKeys++;
+        log.warn(
+                "key of an unsupported type skipped type=\"{}\" db={} key={}",
+                RdbCodes.typeName(type),
+                db,
+                KeyText.of(key));
+    }
+
+    /** Skips an array: its count, an optional insertion index, and an index, a tag and a value for each element. */
+    private void skipArray() throws IOException {
+        long count = source.length();
+        if (source.length() != 0) {
+            source.skipNumber();
+        }
+        for (; count > 0; count--) {
+            source.skipNumber();
+            long tag = source.length();
+            switch ((int) Math.min(tag, Integer.MAX_VALUE)) {
+                case RdbCodes.ARRAY_STRING, RdbCodes.ARRAY_SHORT_STRING -> source.skipString();
+                case RdbCodes.ARRAY_INTEGER, RdbCodes.ARRAY_DOUBLE -> source.skip(8);
+                default -> throw source.corrupt("array element with tag=" + tag);
+            }
         }
     }
 

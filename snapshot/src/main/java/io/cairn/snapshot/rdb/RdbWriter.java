@@ -300,7 +300,7 @@ public final class RdbWriter implements EntrySink {
     }
 
     @Override
-    public void end() {
+    public void end() throws IOException {
         if (open == ValueType.STREAM) {
             streams.end();
         }
@@ -406,7 +406,7 @@ public final class RdbWriter implements EntrySink {
     }
 
     /** Whether the reader supports streams with idempotent producer state. */
-    boolean writesProducers() {
+    boolean writesNewestStreams() {
         return options.dialect() == RdbDialect.NEWEST;
     }
 

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Reads a stream of RDB type 15, 19, 21 or 26. {@link StreamWriter} has the grammar. Type 21 adds an active time for
+ * Reads a stream of RDB type 15, 19, 21, 26 or 27. {@link StreamWriter} has the grammar. Type 21 adds an active time for
  * each consumer, and type 26 adds the idempotent producer state, which lets producers retry messages:
  *
  * <pre>
@@ -18,10 +18,12 @@ import java.nio.ByteBuffer;
  *                added duplicates
  * </pre>
  *
+ * <p>Type 27 adds the nacked entries of each group after its consumers: a count, and raw IDs in the order of release.
+ *
  * <p>Stored entry counts are ignored in favor of the actual entries, because Redis has written wrong counts.
  *
  * <p>All parts are passed to the sink as they are read. Hash sums over both sides verify that each pending entry of a
- * group belongs to one of its consumers.
+ * group either belongs to one of its consumers or is nacked.
  */
 final class StreamReader {
     private static final int DELETED = 1;
@@ -59,7 +61,7 @@ final class StreamReader {
         for (long i = 0; i < state.groups(); i++) {
             group(type, state, i);
         }
-        if (type == RdbCodes.TYPE_STREAM_4) {
+        if (type >= RdbCodes.TYPE_STREAM_4) {
             producers();
         }
         sink.end();
@@ -213,6 +215,15 @@ final class StreamReader {
                 sum(id, -1);
                 sink.part(new StreamPart.Claimed(id));
             }
+        }
+        for (long left = type >= RdbCodes.TYPE_STREAM_5 ? source.length() : 0; left > 0; left--) {
+            if (++claimed > pending) {
+                throw new BadEncodingException(
+                        "a group has more nacked entries than pending entries without a consumer");
+            }
+            StreamId id = id(source.bytes(ID_BYTES));
+            sum(id, -1);
+            sink.part(new StreamPart.Nacked(id));
         }
         if (claimed != pending || (sumHigh | sumLow) != 0) {
             throw new BadEncodingException("the pending entries of a group do not match those of its consumers");

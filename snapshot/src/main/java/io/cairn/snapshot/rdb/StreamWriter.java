@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  * can represent without loss is written as type 15, so that older servers can load it. Using type 15 for every peer
  * would silently make the lag of consumer groups wrong, and replicas before Redis 7.2 do not announce their version.
  *
+ * <p>A stream with nacked entries is written as type 27 (Redis 8.8 and later), which is type 26 with
+ * {@code nacked:length id*} at the end of each group. Other readers require a consumer for each pending entry, so they
+ * get one more consumer that owns these entries. The delivery time of 0 still lets any consumer claim them at once.
+ *
  * <p>The number of nodes is written first. All nodes but the last therefore have the same number of entries: as many as
  * fit into {@link #NODE_BYTES} if each were as large as the largest.
  */
@@ -37,6 +43,7 @@ final class StreamWriter {
     private static final int NODE_ENTRIES_MAX = 100;
     private static final int SAME_FIELDS = 2;
     private static final int ID_BYTES = 16;
+    private static final int DEFAULT_PRODUCER_SETTING = 100;
 
     private final RdbWriter out;
     private final ListpackBuilder listpack = new ListpackBuilder();
@@ -57,6 +64,14 @@ final class StreamWriter {
     private long pending;
     private long consumers;
     private long claims;
+
+    private Set<ByteBuffer> nackedIn = Set.of();
+    private boolean withNacked; // whether the type is 27
+    private boolean needsStandIn;
+    private long unclaimed; // the pending entries of the current group that no consumer or Nacked part has named
+    private boolean isGroupOpen; // whether the current group's nacked entries have yet to begin
+    private byte[] standIn = {}; // the name of the consumer that owns nacked entries in older types
+    private final List<StreamId> standInClaims = new ArrayList<>();
 
     StreamWriter(RdbWriter out) {
         this.out = out;
@@ -81,6 +96,8 @@ final class StreamWriter {
         pending = 0;
         consumers = 0;
         claims = 0;
+        isGroupOpen = false;
+        standInClaims.clear();
         producers = 0;
         messages = 0;
         ended = false;
@@ -109,7 +126,7 @@ final class StreamWriter {
         } else if (part instanceof StreamPart.Consumers all) {
             expect(consumers == -1 && pending == 0, part);
             consumers = all.count();
-            out.number(consumers);
+            out.number(consumers + (needsStandIn ? 1 : 0));
         } else if (part instanceof StreamPart.Consumer consumer) {
             expect(consumers-- > 0 && claims == 0, part);
             out.text(consumer.name());
@@ -118,12 +135,45 @@ final class StreamWriter {
                 out.longLittleEndian(consumer.activeMillis());
             }
             claims = consumer.pending();
+            unclaimed -= claims;
             out.number(claims);
+            if (Arrays.equals(
+                    consumer.name(), standIn)) { // consumers are sorted, so no earlier one has the longer name
+                standIn = Arrays.copyOf(standIn, standIn.length + 1);
+                standIn[standIn.length - 1] = '-';
+            }
         } else if (part instanceof StreamPart.Claimed claimed) {
             expect(claims-- > 0, part);
             out.id(claimed.id());
+        } else if (part instanceof StreamPart.Nacked nacked) {
+            expect(isBetween() && unclaimed-- > 0, part);
+            nacked(nacked.id());
         } else if (withProducers) {
             producerPart(part);
+        }
+        if (isGroupOpen && isBetween()) {
+            isGroupOpen = false;
+            if (withNacked) {
+                out.number(unclaimed);
+            }
+        }
+    }
+
+    private void nacked(StreamId id) throws IOException {
+        if (withNacked) {
+            out.id(id);
+            return;
+        }
+        standInClaims.add(id);
+        if (unclaimed == 0) {
+            out.text(standIn);
+            out.longLittleEndian(0); // seen time
+            out.number(standInClaims.size());
+            Collections.sort(standInClaims);
+            for (StreamId claimed : standInClaims) {
+                out.id(claimed);
+            }
+            standInClaims.clear();
         }
     }
 
@@ -161,13 +211,19 @@ final class StreamWriter {
         }
     }
 
-    void end() {
+    void end() throws IOException {
+        if (withNacked && !ended) {
+            producerPart(new StreamPart.Producers(DEFAULT_PRODUCER_SETTING, DEFAULT_PRODUCER_SETTING, 0));
+            producerPart(new StreamPart.Sent(0, 0));
+        }
         expect(stateWritten && groups == 0 && isBetween() && ended == withProducers, null);
     }
 
     private void head(StreamPart.Head head) throws IOException {
         expect(nodeEntries == 0, head);
-        withProducers = head.producers() && out.writesProducers();
+        nackedIn = head.nackedIn();
+        withNacked = !nackedIn.isEmpty() && out.writesNewestStreams();
+        withProducers = withNacked || head.producers() && out.writesNewestStreams();
         withoutProducers += head.producers() && !withProducers ? 1 : 0;
         plain = head.plain() && !withProducers;
         nodeEntries = Math.max(1, Math.min(NODE_ENTRIES_MAX, NODE_BYTES / Math.max(1, head.widestBytes())));
@@ -176,6 +232,10 @@ final class StreamWriter {
     }
 
     private int type() {
+        if (withNacked) {
+            return RdbCodes.TYPE_STREAM_5;
+        }
+
         return withProducers ? RdbCodes.TYPE_STREAM_4 : plain ? RdbCodes.TYPE_STREAM : RdbCodes.TYPE_STREAM_2;
     }
 
@@ -246,7 +306,11 @@ final class StreamWriter {
             out.number(group.entriesRead());
         }
         pending = group.pending();
+        unclaimed = pending;
         consumers = -1;
+        isGroupOpen = true;
+        needsStandIn = !withNacked && nackedIn.contains(ByteBuffer.wrap(group.name()));
+        standIn = new byte[0];
         out.number(pending);
     }
 

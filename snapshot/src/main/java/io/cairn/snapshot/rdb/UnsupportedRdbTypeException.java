@@ -9,10 +9,21 @@ public final class UnsupportedRdbTypeException extends RdbException {
     private static final long serialVersionUID = 1;
 
     private final int type;
+    private final boolean isKnown;
 
-    UnsupportedRdbTypeException(int type, String typeName, String key, long position) {
-        super("RDB type " + type + " (" + typeName + ") is not supported: key=" + key, position);
+    UnsupportedRdbTypeException(int type, boolean isSkippable, int db, String key, long position) {
+        super(
+                "RDB type " + type + " (" + RdbCodes.typeName(type) + ") is not supported"
+                        + (isSkippable ? "; delete the key or set skip-unsupported-keys yes" : "") + ": db=" + db
+                        + " key=" + key,
+                position);
         this.type = type;
+        this.isKnown = isSkippable;
+    }
+
+    /** Whether the value is an array or a module value, as opposed to an unknown type. */
+    public boolean isKnown() {
+        return isKnown;
     }
 
     /** The RDB type number. */

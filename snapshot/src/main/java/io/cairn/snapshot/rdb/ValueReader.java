@@ -64,7 +64,11 @@ final class ValueReader {
                         RdbCodes.TYPE_HASH_METADATA,
                         RdbCodes.TYPE_HASH_LISTPACK_EX ->
                     valkey ? timed.readValkey(db, key, expireAtMillis) : timed.read(type, db, key, expireAtMillis);
-                case RdbCodes.TYPE_STREAM, RdbCodes.TYPE_STREAM_2, RdbCodes.TYPE_STREAM_3, RdbCodes.TYPE_STREAM_4 -> {
+                case RdbCodes.TYPE_STREAM,
+                        RdbCodes.TYPE_STREAM_2,
+                        RdbCodes.TYPE_STREAM_3,
+                        RdbCodes.TYPE_STREAM_4,
+                        RdbCodes.TYPE_STREAM_5 -> {
                     streams.read(type, db, key, expireAtMillis);
                     yield true;
                 }

@@ -12,6 +12,7 @@ public enum PeerServer {
     INSTALLED,
     REDIS_8_0,
     REDIS_8_6,
+    REDIS_8_8,
     VALKEY_8_1,
     VALKEY_9_1;
 

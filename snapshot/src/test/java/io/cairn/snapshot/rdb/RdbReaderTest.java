@@ -145,7 +145,7 @@ class RdbReaderTest {
 
     @Test
     void namesTypeAndKeyOfWhatItCannotStore() {
-        for (int type : new int[] {6, 7, 8, 27, 33, 127}) {
+        for (int type : new int[] {6, 7, 8, 28, 29, 33, 127}) {
             byte[] rdb = rdb(12).key(type, "some key").raw(1, 2, 3).done();
             UnsupportedRdbTypeException e = assertThrows(UnsupportedRdbTypeException.class, () -> read(rdb));
             assertEquals(type, e.type());
@@ -154,12 +154,33 @@ class RdbReaderTest {
     }
 
     @Test
+    void skipsModuleValuesOnRequest() throws IOException {
+        RdbReadOptions skipping = RdbReadOptions.DEFAULT.withSkipUnsupported(true);
+        // A module ID, then an unsigned integer, a string and the end tag.
+        byte[] rdb = rdb(14).key(7, "json")
+                .raw(0x81)
+                .big(8, -2)
+                .raw(2, 1, 5)
+                .string("{}")
+                .raw(0)
+                .key(0, "text")
+                .string("kept")
+                .done();
+        assertEquals(
+                RoundTripTest.read(rdb(14).key(0, "text").string("kept").done(), skipping)
+                        .entries(),
+                RoundTripTest.read(rdb, skipping).entries());
+        byte[] unknown = rdb(14).key(29, "template").raw(1, 2, 3).done();
+        assertThrows(UnsupportedRdbTypeException.class, () -> RoundTripTest.read(unknown, skipping));
+    }
+
+    @Test
     void refusesNewerAndForeignVersions() {
-        for (String magic : List.of("REDIS0014", "REDIS9999", "VALKEY079", "VALKEY081")) {
+        for (String magic : List.of("REDIS0015", "REDIS9999", "VALKEY079", "VALKEY081")) {
             UnsupportedRdbVersionException e = assertThrows(
                     UnsupportedRdbVersionException.class,
                     () -> read(bytes().ascii(magic).done()));
-            assertTrue(e.toString().contains("newest=13"), e.toString());
+            assertTrue(e.toString().contains("newest=14"), e.toString());
         }
         for (String magic : List.of("REDIS0000", "REDIS-001", "REDIS00 9", "redis0009", "VALKEYabc", "$12345678")) {
             corrupt(bytes().ascii(magic).done());

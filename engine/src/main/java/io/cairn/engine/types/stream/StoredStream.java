@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A stream as seen and modified by a batch. Rows change immediately, and {@link #store} sets the matching meta row.
  *
- * <p>Each entry, group and consumer has one row, and each pending entry has two ({@link StreamRows}). The length, IDs
+ * <p>Each entry, group and consumer has one row, and each pending entry has two or three ({@link StreamRows}). The length, IDs
  * and counts are in the meta row ({@link StreamMeta}). An empty stream keeps its key.
  *
  * <p><i>Confined to the batch's thread.</i>
@@ -90,6 +90,22 @@ public final class StoredStream {
     public static boolean hasProducers(byte[] row) {
         return MetaRow.type(row) == ValueType.STREAM
                 && !StreamMeta.producers(row).equals(ProducerState.NONE);
+    }
+
+    /** Returns whether a meta row of any type is a stream in which some group has a nacked entry. */
+    public static boolean hasNacked(CommandBatch batch, byte[] row) {
+        if (MetaRow.type(row) != ValueType.STREAM || StreamMeta.state(row).groups() == 0) {
+            return false;
+        }
+        long version = MetaRow.version(row);
+        try (RowCursor cursor = batch.rows()
+                .cursor(
+                        Family.ROWS,
+                        StreamRows.start(version, StreamRows.NACKED),
+                        StreamRows.end(version, StreamRows.NACKED))) {
+            cursor.seekToFirst();
+            return cursor.valid();
+        }
     }
 
     /** Sets the key's meta row if it has changed, and marks the key as modified. */

@@ -100,6 +100,17 @@ public final class StreamCheck {
                 claims.add(-1, StreamRows.OWNER, scope, rest);
                 claims.add(1, StreamRows.CLAIMED, scope, value, rest);
             }
+            case StreamRows.NACKED -> {
+                claims.add(-1, StreamRows.OWNER, scope, rest);
+                claims.add(1, StreamRows.QUEUED, scope, value, rest);
+            }
+            case StreamRows.QUEUED ->
+                claims.add(
+                        -1,
+                        StreamRows.QUEUED,
+                        scope,
+                        Arrays.copyOf(rest, Long.BYTES),
+                        Arrays.copyOfRange(rest, Long.BYTES, rest.length));
             case StreamRows.CLAIMED -> {
                 int idStart = rest.length - StreamRows.ID_BYTES;
                 byte[] consumer = Arrays.copyOfRange(rest, idStart - new Packed(rest, 0).count(), idStart);

@@ -13,6 +13,8 @@ import io.cairn.engine.rows.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Set;
 
 /**
  * Sends a stored stream to an entry sink, row by row.
@@ -24,6 +26,7 @@ public final class StreamDrain {
     private final EntrySink sink;
     private final long version;
     private final boolean hasEntries;
+    private final Set<ByteBuffer> nackedIn = new HashSet<>();
 
     private StreamDrain(RowView view, EntrySink sink, long version, boolean hasEntries) {
         this.view = view;
@@ -38,7 +41,10 @@ public final class StreamDrain {
         StreamDrain drain = new StreamDrain(view, sink, MetaRow.version(row), true);
         ProducerState producers = StreamMeta.producers(row);
         boolean hasProducers = !producers.equals(ProducerState.NONE);
-        sink.part(new StreamPart.Head(StreamMeta.widestBytes(row), drain.isPlain(state), hasProducers));
+        if (state.groups() > 0) {
+            drain.findNacked();
+        }
+        sink.part(new StreamPart.Head(StreamMeta.widestBytes(row), drain.isPlain(state), hasProducers, drain.nackedIn));
         drain.entries(state);
         sink.part(state);
         drain.groups(state);
@@ -62,6 +68,19 @@ public final class StreamDrain {
             drain.producers(producers);
         }
         sink.end();
+    }
+
+    /** Finds the groups that have nacked entries, with one seek for each. */
+    private void findNacked() {
+        try (RowCursor cursor =
+                cursor(StreamRows.start(version, StreamRows.QUEUED), StreamRows.end(version, StreamRows.QUEUED))) {
+            cursor.seekToFirst();
+            while (cursor.valid()) {
+                byte[] group = StreamRows.scopeName(cursor.key());
+                nackedIn.add(ByteBuffer.wrap(group));
+                cursor.seek(StreamRows.prefixEnd(StreamRows.scope(version, StreamRows.QUEUED, group)));
+            }
+        }
     }
 
     private boolean isPlain(StreamPart.State state) {
@@ -129,6 +148,13 @@ public final class StreamDrain {
             }
         }
         expect("consumers", consumers, sent);
+        if (nackedIn.contains(ByteBuffer.wrap(name))) {
+            try (RowCursor cursor = pending(StreamRows.scope(version, StreamRows.QUEUED, name))) {
+                for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
+                    sink.part(new StreamPart.Nacked(StreamRows.id(cursor.key())));
+                }
+            }
+        }
     }
 
     private void consumer(byte[] group, byte[] name, byte[] row) throws IOException {

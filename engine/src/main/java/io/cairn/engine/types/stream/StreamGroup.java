@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,7 @@ public final class StreamGroup {
     private long entriesRead;
     private long pending;
     private long consumerCount;
+    private long nextNackNumber = -1; // -1 until it has been read
     private boolean changed;
     private final Map<ByteBuffer, StreamConsumer> known = new LinkedHashMap<>();
 
@@ -88,7 +90,14 @@ public final class StreamGroup {
 
     void destroy() {
         stream.batch.wants().expectRows(2 * pending + consumerCount);
-        byte[] kinds = {StreamRows.CONSUMER, StreamRows.PENDING, StreamRows.CLAIMED, StreamRows.OWNER};
+        byte[] kinds = {
+            StreamRows.CONSUMER,
+            StreamRows.PENDING,
+            StreamRows.CLAIMED,
+            StreamRows.OWNER,
+            StreamRows.NACKED,
+            StreamRows.QUEUED
+        };
         for (byte kind : kinds) {
             deleteAll(StreamRows.scope(stream.version, kind, name));
         }
@@ -173,11 +182,22 @@ public final class StreamGroup {
         boolean named = StreamRows.isNamed(row);
         byte[] consumer =
                 named ? StreamRows.consumerOf(row) : stream.batch.rows().get(Family.ROWS, key(StreamRows.OWNER, id));
-        if (consumer == null) {
+        long millis = StreamRows.deliveredMillis(row);
+        if (consumer != null) {
+            return new PendingEntry(id, consumer, millis, StreamRows.deliveries(row), named, PendingEntry.OWNED);
+        }
+        byte[] nacked = stream.batch.rows().get(Family.ROWS, key(StreamRows.NACKED, id));
+        if (nacked == null) {
             throw new StorageException(
                     "stream of version " + stream.version + " has a pending entry without a consumer at " + id);
         }
-        return new PendingEntry(id, consumer, StreamRows.deliveredMillis(row), StreamRows.deliveries(row), named);
+        return new PendingEntry(
+                id,
+                ElementRows.NOTHING,
+                millis,
+                StreamRows.deliveries(row),
+                false,
+                ByteBuffer.wrap(nacked).getLong());
     }
 
     /**
@@ -187,10 +207,9 @@ public final class StreamGroup {
      */
     public void claim(
             @Nullable PendingEntry before, StreamId id, StreamConsumer consumer, long millis, long deliveries) {
-        boolean same = before != null && Arrays.equals(before.consumer(), consumer.name());
+        boolean same = before != null && !before.isNacked() && Arrays.equals(before.consumer(), consumer.name());
         if (before != null && !same) {
-            remove(before.id(), before.consumer());
-            owner(before).pending(-1);
+            detach(before);
         }
         byte[] row = StreamRows.pending(millis, deliveries, consumer.name(), before == null || !same || before.named());
         if (before == null) {
@@ -208,12 +227,66 @@ public final class StreamGroup {
         }
     }
 
+    /**
+     * Takes a pending entry from its consumer, and puts it after the group's other nacked entries.
+     *
+     * @param before the entry's previous state, or null if it was not pending
+     */
+    public void nack(@Nullable PendingEntry before, StreamId id, long deliveries) {
+        if (nextNackNumber < 0) {
+            nextNackNumber = lastNackNumber() + 1;
+        }
+        if (before != null) {
+            release(before);
+        }
+        long number = nextNackNumber++;
+        byte[] row = StreamRows.pending(0, deliveries, ElementRows.NOTHING, false);
+        stream.batch.rows().put(Family.ROWS, key(StreamRows.PENDING, id), row);
+        stream.batch.rows().put(Family.ROWS, key(StreamRows.NACKED, id), StreamRows.nacked(number));
+        stream.batch
+                .rows()
+                .put(Family.ROWS, StreamRows.queuedKey(stream.version, name, number, id), ElementRows.NOTHING);
+        pending++;
+        changed = true;
+    }
+
+    /** Returns the number of the entry that was nacked last, or -1 if there is none. */
+    private long lastNackNumber() {
+        byte[] scope = StreamRows.scope(stream.version, StreamRows.QUEUED, name);
+        try (RowCursor cursor = stream.batch.rows().cursor(Family.ROWS, scope, StreamRows.prefixEnd(scope))) {
+            cursor.seekToLast();
+            return cursor.valid() ? ByteBuffer.wrap(cursor.key()).getLong(scope.length) : -1;
+        }
+    }
+
+    /** Visits the IDs of the nacked entries in the order of their release. */
+    public void visitNacked(Consumer<StreamId> visitor) {
+        byte[] scope = StreamRows.scope(stream.version, StreamRows.QUEUED, name);
+        try (RowCursor cursor = stream.batch.rows().cursor(Family.ROWS, scope, StreamRows.prefixEnd(scope))) {
+            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
+                visitor.accept(StreamRows.id(cursor.key()));
+            }
+        }
+    }
+
     /** Removes an entry from the pending entries list. */
     public void release(PendingEntry entry) {
-        remove(entry.id(), entry.consumer());
-        owner(entry).pending(-1);
+        detach(entry);
         pending--;
         changed = true;
+    }
+
+    /** Deletes the rows of a pending entry without changing the group's count. */
+    private void detach(PendingEntry entry) {
+        StreamId id = entry.id();
+        if (entry.isNacked()) {
+            stream.batch.rows().delete(Family.ROWS, key(StreamRows.PENDING, id));
+            stream.batch.rows().delete(Family.ROWS, key(StreamRows.NACKED, id));
+            stream.batch.rows().delete(Family.ROWS, StreamRows.queuedKey(stream.version, name, entry.nackNumber(), id));
+        } else {
+            remove(id, entry.consumer());
+            owner(entry).pending(-1);
+        }
     }
 
     private StreamConsumer owner(PendingEntry entry) {

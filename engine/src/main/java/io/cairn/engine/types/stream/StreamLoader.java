@@ -33,6 +33,7 @@ public final class StreamLoader implements CollectionLoader {
     private StreamPart.Pending[] kept = {};
     private int keptCount;
     private long invalidClaims;
+    private long nacked;
     private ProducerState producers = ProducerState.NONE;
     private byte[] producer = ElementRows.NOTHING;
     private int producersSeen;
@@ -75,6 +76,8 @@ public final class StreamLoader implements CollectionLoader {
             batch.put(Family.ROWS, StreamRows.consumerKey(version, group().name(), consumer), row);
         } else if (part instanceof StreamPart.Claimed claimed) {
             claimed(claimed.id());
+        } else if (part instanceof StreamPart.Nacked next) {
+            nacked(next.id());
         } else if (part instanceof StreamPart.Producers all) {
             producers = new ProducerState(all.durationSeconds(), all.max(), 0, 0, 0);
         } else if (part instanceof StreamPart.Producer begun) {
@@ -127,20 +130,33 @@ public final class StreamLoader implements CollectionLoader {
 
     private void claimed(StreamId id) {
         if (keeps) {
-            StreamPart.Pending wanted = new StreamPart.Pending(id, 0, 0);
-            int at = Arrays.binarySearch(
-                    kept, 0, keptCount, wanted, (one, other) -> one.id().compareTo(other.id()));
-            if (at < 0) {
-                invalidClaims++;
-                return;
-            }
-            byte[] row = StreamRows.pending(kept[at].deliveredMillis(), kept[at].deliveries(), consumer, true);
-            batch.put(Family.ROWS, key(StreamRows.PENDING, id), row);
+            putKept(id, true);
         } else {
             batch.put(Family.ROWS, key(StreamRows.OWNER, id), consumer);
         }
         byte[] claims = StreamRows.claims(version, group().name(), consumer);
         batch.put(Family.ROWS, StreamRows.at(claims, id), ElementRows.NOTHING);
+    }
+
+    private void nacked(StreamId id) {
+        if (keeps) {
+            putKept(id, false);
+        }
+        batch.put(Family.ROWS, key(StreamRows.NACKED, id), StreamRows.nacked(nacked));
+        batch.put(Family.ROWS, StreamRows.queuedKey(version, group().name(), nacked++, id), ElementRows.NOTHING);
+    }
+
+    /** Writes the row of a buffered pending entry, with the current consumer if {@code named}. */
+    private void putKept(StreamId id, boolean named) {
+        StreamPart.Pending wanted = new StreamPart.Pending(id, 0, 0);
+        int at = Arrays.binarySearch(
+                kept, 0, keptCount, wanted, (one, other) -> one.id().compareTo(other.id()));
+        if (at < 0) {
+            invalidClaims++;
+            return;
+        }
+        byte[] row = StreamRows.pending(kept[at].deliveredMillis(), kept[at].deliveries(), consumer, named);
+        batch.put(Family.ROWS, key(StreamRows.PENDING, id), row);
     }
 
     private byte[] key(byte kind, StreamId id) {

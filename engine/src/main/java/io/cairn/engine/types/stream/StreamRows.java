@@ -14,10 +14,12 @@ import java.util.Arrays;
  *   consumer  := version 02 str(group) name -> seen:i64 pending:u64 [active:i64]
  *   pending   := version 03 str(group) id -> named:u8 delivered:i64 deliveries:i64 [consumer]
  *   claimed   := version 04 str(group) str(consumer) id -> empty
- *   owner     := version 05 str(group) id -> consumer              only if the pending row has no consumer
+ *   owner     := version 05 str(group) id -> consumer              if the pending row has no consumer and is not nacked
  *   producer  := version 06 name -> first:u64 next:u64 last:id     first, next: its range of message numbers
  *   message   := version 07 str(producer) name -> id
  *   order     := version 08 str(producer) number:u64 -> id name
+ *   nacked    := version 09 str(group) id -> number:u64            instead of a consumer; number: order of release
+ *   queued    := version 0A str(group) number:u64 id -> empty
  *   id        := millis:u64 sequence:u64
  * </pre>
  *
@@ -41,6 +43,8 @@ final class StreamRows {
     static final byte PRODUCER = 6;
     static final byte MESSAGE = 7;
     static final byte ORDER = 8;
+    static final byte NACKED = 9;
+    static final byte QUEUED = 10;
 
     static final int ID_BYTES = 16;
     static final int KIND_AT = 8;
@@ -130,6 +134,22 @@ final class StreamRows {
         byte[] key = Arrays.copyOf(head, head.length + Packed.elementBytes(consumer));
         Packed.putElement(key, head.length, consumer);
         return key;
+    }
+
+    /** Key of the row that lists a nacked entry in the order of release. */
+    static byte[] queuedKey(long version, byte[] group, long number, StreamId id) {
+        byte[] head = scope(version, QUEUED, group);
+        return at(
+                ByteBuffer.allocate(head.length + Long.BYTES)
+                        .put(head)
+                        .putLong(number)
+                        .array(),
+                id);
+    }
+
+    /** Encodes the value of a nacked row. */
+    static byte[] nacked(long number) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
     }
 
     /** The key in a scope that ends with an id. */

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reproduces the results of INCRBYFLOAT and HINCRBYFLOAT exactly. Redis computes them in the 80-bit floating-point
+ * Reproduces the results of INCRBYFLOAT, HINCRBYFLOAT and INCREX exactly. Redis computes them in the 80-bit floating-point
  * format of x86 (64-bit significand), which Java lacks, and prints them with 17 decimal places.
  *
  * <p>A value is exactly {@code significand * 2^exponent} and is representable in that format. An infinite operand makes
@@ -32,6 +32,10 @@ public final class LongDouble {
     private static final Pattern HEX =
             Pattern.compile("([+-]?)0[xX]([0-9a-fA-F]*)\\.?([0-9a-fA-F]*)(?:[pP]([+-]?\\d+))?");
     private static final Pattern INFINITE = Pattern.compile("[+-]?inf(inity)?");
+
+    /** The largest finite number. */
+    public static final LongDouble MAX = new LongDouble(
+            BigInteger.ONE.shiftLeft(SIGNIFICAND_BITS).subtract(BigInteger.ONE), MAX_BITS - SIGNIFICAND_BITS);
 
     private final BigInteger significand;
     private final int exponent;
@@ -78,6 +82,12 @@ public final class LongDouble {
     }
 
     // ---- parsing
+
+    /** Parses a number. An infinity becomes one that {@linkplain #isTooLarge is too large}. */
+    public static LongDouble of(byte[] text, String error) {
+        LongDouble finite = parse(text, error);
+        return finite != null ? finite : new LongDouble(BigInteger.valueOf(text[0] == '-' ? -1 : 1), MAX_BITS);
+    }
 
     /** The number, or null for an infinity. */
     private static @Nullable LongDouble parse(byte[] bytes, String error) {
@@ -153,7 +163,18 @@ public final class LongDouble {
 
     // ---- arithmetic
 
-    private LongDouble plus(LongDouble other) {
+    /** Returns the number with the opposite sign. */
+    public LongDouble negated() {
+        return new LongDouble(significand.negate(), exponent);
+    }
+
+    /** Compares by value. */
+    public static int compare(LongDouble one, LongDouble other) {
+        return one.plus(other.negated()).significand.signum();
+    }
+
+    /** Returns the rounded sum, which may be too large. */
+    public LongDouble plus(LongDouble other) {
         int common = Math.min(exponent, other.exponent);
         BigInteger exact =
                 significand.shiftLeft(exponent - common).add(other.significand.shiftLeft(other.exponent - common));
@@ -172,13 +193,15 @@ public final class LongDouble {
         return numerator.signum() < 0 ? rounded.negate() : rounded;
     }
 
-    private boolean isTooLarge() {
+    /** Whether the format can represent the number only as an infinity. */
+    public boolean isTooLarge() {
         return significand.signum() != 0 && significand.abs().bitLength() + exponent > MAX_BITS;
     }
 
     // ---- formatting
 
-    private byte[] format() {
+    /** Formats the number with up to 17 decimal places. */
+    public byte[] format() {
         BigInteger shown = exponent >= 0
                 ? significand.shiftLeft(exponent).multiply(SHOWN_UNIT)
                 : divide(significand.multiply(SHOWN_UNIT), BigInteger.ONE, -exponent);

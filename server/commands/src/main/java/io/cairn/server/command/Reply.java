@@ -66,6 +66,9 @@ public sealed interface Reply {
     /** A double; in RESP2 a string, as {@link Doubles#format} prints it. */
     record Real(double value) implements Reply {}
 
+    /** A double that is already formatted, because it may have more digits than a Java double; in RESP2 a string. */
+    record Decimal(byte[] digits) implements Reply {}
+
     /** A boolean; in RESP2 the integer 1 or 0. */
     record Bool(boolean value) implements Reply {}
 

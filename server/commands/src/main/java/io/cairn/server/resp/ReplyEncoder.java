@@ -58,6 +58,8 @@ public final class ReplyEncoder {
             writeAll(out, resp2 ? '*' : '>', push.items(), protocol);
         } else if (reply instanceof Reply.Real real) {
             writeDouble(out, Doubles.format(real.value()), resp2);
+        } else if (reply instanceof Reply.Decimal decimal) {
+            writeDouble(out, decimal.digits(), resp2);
         } else if (reply instanceof Reply.Bool bool) {
             if (resp2) {
                 out.header(':', bool.value() ? 1 : 0);

@@ -33,6 +33,7 @@ final class LoggedFormsTest {
         Random random = new Random(seed);
         List<CommandGenerator> generators = new ArrayList<>(Families.generators());
         generators.add(new NewerGenerator(true, true));
+        generators.add(new Redis88Generator());
         try (Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, random)) {
             for (int i = 0; i < COMMANDS; i++) {
                 byte[][] args =

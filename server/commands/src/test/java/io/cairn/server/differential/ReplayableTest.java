@@ -41,6 +41,7 @@ final class ReplayableTest {
         AtomicLong clock = new AtomicLong(1_700_000_000_000L);
         List<CommandGenerator> generators = new ArrayList<>(Families.generators());
         generators.add(new NewerGenerator(true, true));
+        generators.add(new Redis88Generator());
         ExtremeGenerator extreme = new ExtremeGenerator();
         MemoryRowStore first = new MemoryRowStore();
         MemoryRowStore second = new MemoryRowStore();

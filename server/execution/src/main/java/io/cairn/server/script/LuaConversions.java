@@ -77,6 +77,12 @@ final class LuaConversions {
             return items(lua, array.items(), protocol);
         } else if (reply instanceof Reply.Real real) {
             return number(lua, Doubles.format(real.value()), real.value(), old);
+        } else if (reply instanceof Reply.Decimal decimal) {
+            return number(
+                    lua,
+                    decimal.digits(),
+                    Double.parseDouble(new String(decimal.digits(), StandardCharsets.US_ASCII)),
+                    old);
         } else if (reply instanceof Reply.Bool bool) {
             return old ? (Object) (bool.value() ? 1.0 : 0.0) : (Object) bool.value();
         } else if (reply instanceof Reply.BigNumber number) {

@@ -40,16 +40,21 @@ final class CommandTableIT {
             "shutdown",
             "zscan");
 
+    /** Commands that Redis 8.8 added or extended. */
+    private static final Set<String> OF_REDIS_8_8 =
+            Set.of("increx", "xnack", "zinter", "zinterstore", "zunion", "zunionstore");
+
     /** What newer servers document and this one does not have. */
     private static final Set<String> MISSING = Set.of();
 
     @TempDir
     private Path directory;
 
-    /** Commands that Redis does not have are described as by Valkey. */
+    /** Commands that Redis 8.6 does not have are described as by Valkey, or else as by Redis 8.8. */
     @Test
     void describesCommandsAsRealServersDo() throws IOException {
-        Map<String, String> theirs = described(PeerServer.VALKEY_9_1);
+        Map<String, String> theirs = described(PeerServer.REDIS_8_8);
+        theirs.putAll(described(PeerServer.VALKEY_9_1));
         theirs.putAll(described(PeerServer.REDIS_8_6));
         // Redis 8.6.3 added the flag denyoom to these, and the pinned peer is 8.6.2.
         Map<String, String> newest = describedByRedis88();
@@ -155,6 +160,10 @@ final class CommandTableIT {
         }
         Map<String, String> theirs = new TreeMap<>();
         documented(docs(PeerServer.REDIS_8_6), theirs);
+        Map<String, String> newer = new TreeMap<>();
+        documented(docs(PeerServer.REDIS_8_8), newer);
+        newer.keySet().retainAll(OF_REDIS_8_8);
+        theirs.putAll(newer);
         mine.keySet().removeAll(WIDENED);
         List<String> expected = new ArrayList<>();
         List<String> found = new ArrayList<>();
@@ -168,7 +177,7 @@ final class CommandTableIT {
         assertEquals(String.join("\n", expected), String.join("\n", found));
     }
 
-    /** Commands, subcommands, and the words that stand as they are among their arguments; those of modules begin with V. */
+    /** Commands, subcommands, and the words that stand as they are among their arguments; vector sets and arrays are not supported. */
     @Test
     void hasWhatNewerServersDocument() throws IOException {
         Map<String, Set<String>> mine = new TreeMap<>();
@@ -190,7 +199,7 @@ final class CommandTableIT {
                 }
             });
         }
-        missing.removeIf(name -> name.matches("V[A-Z]+"));
+        missing.removeIf(name -> name.matches("V[A-Z]+|ar[a-z]+"));
         assertEquals(new TreeSet<>(MISSING), missing);
     }
 
@@ -308,6 +317,7 @@ final class CommandTableIT {
                 continue;
             }
             fields.remove("$display_text"); // optional, and not sent here
+            fields.remove("$summary");
             fields.computeIfPresent("$flags", (name, flags) -> sorted(flags));
             fields.computeIfPresent("$arguments", (name, inner) -> argumentTexts(inner, isExtended));
             texts.add(fields.toString());

@@ -92,6 +92,7 @@ class CheckIT {
         client.succeed("XADD", "stream", "IDMP", "producer", "message", "*", "field", "value");
         client.succeed("XGROUP", "CREATE", "stream", "group", 0);
         client.succeed("XREADGROUP", "GROUP", "group", "consumer", "STREAMS", "stream", ">");
+        client.succeed("XNACK", "stream", "group", "FAIL", "IDS", 1, "1-1");
         client.succeed("SET", "\u001b[2J\n", "value", "PXAT", FUTURE + 1);
         client.succeed("SAVE");
     }

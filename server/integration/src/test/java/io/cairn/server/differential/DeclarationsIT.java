@@ -6,6 +6,7 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandText;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.KeySpec;
+import io.cairn.snapshot.peer.PeerServer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,13 +21,15 @@ import org.junit.jupiter.api.Test;
 final class DeclarationsIT {
     @Test
     void declareWhatARealServerDeclares() throws IOException {
-        try (Peer peer = Peer.start()) {
+        try (Peer reference = Peer.start();
+                Peer newer = Peer.start(PeerServer.REDIS_8_8)) {
             List<String> ours = new ArrayList<>();
             List<String> theirs = new ArrayList<>();
             for (Command command : Families.commands()) {
                 if (command.name().equals("delifeq")) {
                     continue; // a command of Valkey
                 }
+                Peer peer = CommandText.of(command).since().equals("8.8.0") ? newer : reference;
                 List<?> infos = list(peer.call("COMMAND", "INFO", command.name()));
                 Map<String, Object> docs =
                         map(map(peer.call("COMMAND", "DOCS", command.name())).get(command.name()));

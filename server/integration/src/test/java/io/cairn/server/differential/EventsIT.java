@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.engine.keyspace.Announcement;
 import io.cairn.engine.keyspace.KeyEvent;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.snapshot.peer.PeerServer;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -44,9 +45,18 @@ final class EventsIT {
         compare(seed, List.of(new StreamGenerator()));
     }
 
+    @Seeded(runs = 1, longRuns = 20)
+    void publishesTheEventsOfRedis88ForItsCommands(long seed) throws IOException {
+        compare(seed, PeerServer.REDIS_8_8, List.of(new Redis88Generator()));
+    }
+
     private void compare(long seed, List<CommandGenerator> generators) throws IOException {
+        compare(seed, PeerServer.REDIS_8_6, generators);
+    }
+
+    private void compare(long seed, PeerServer server, List<CommandGenerator> generators) throws IOException {
         Random random = new Random(seed);
-        try (Peer peer = Peer.start();
+        try (Peer peer = Peer.start(server);
                 RespClient listener = listener(peer);
                 Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, random)) {
             peer.call("DEBUG", "SET-ACTIVE-EXPIRE", "0");

@@ -242,13 +242,15 @@ final class InfoFieldsIT {
                 RawClient client = replica.connect()) {
             for (RunningServer primary : List.of(one, other)) {
                 client.call("REPLICAOF", "127.0.0.1", Integer.toString(primary.port()));
-                client.await("replication", "master_link_status:up");
+                for (int total = 1; total <= 3; total++) {
+                    client.await("replication", "master_total_sync_attempts:" + total);
+                    client.await("replication", "master_link_status:up");
+                    assertEquals("1", info(client).get("master_current_sync_attempts"));
+                    if (total < 3) {
+                        assertEquals(":1\r\n", client.call("CLIENT", "KILL", "TYPE", "master"));
+                    }
+                }
             }
-            Map<String, String> fields = info(client);
-            long current = Long.parseLong(fields.get("master_current_sync_attempts"));
-            assertTrue(
-                    current > 0 && Long.parseLong(fields.get("master_total_sync_attempts")) > current,
-                    fields::toString);
         }
     }
 

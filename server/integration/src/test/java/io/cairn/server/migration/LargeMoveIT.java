@@ -86,6 +86,7 @@ final class LargeMoveIT {
         }
         wire.call("XACK", "{a}stream", "readers", "7-3", "7-700");
         wire.call("XCLAIM", "{a}stream", "readers", "ben", "0", "7-9", "TIME", "5000", "RETRYCOUNT", "17");
+
         wire.call("XDEL", "{a}stream", "7-1", "7-5", "7-" + ELEMENTS); // 7-5 stays pending
         wire.call("XSETID", "{a}stream", "9-9", "ENTRIESADDED", "7000", "MAXDELETEDID", "8-0");
     }
@@ -126,6 +127,8 @@ final class LargeMoveIT {
                 RawClient wire = one.connect();
                 RawClient there = other.connect()) {
             fill(wire);
+            assertEquals(
+                    ":3\r\n", wire.call("XNACK", "{a}stream", "readers", "FAIL", "IDS", "3", "7-800", "7-5", "7-20"));
             List<String> before = look(wire);
             String words = "MIGRATE 127.0.0.1 " + other.port() + "  0 60000 KEYS " + String.join(" ", KEYS);
             assertEquals("+OK\r\n", wire.call(words.split(" ", -1)));
@@ -360,7 +363,10 @@ final class LargeMoveIT {
                 case 0, 1 -> "XADD KEY * job " + i + " of " + number;
                 case 2 -> "XADD KEY IDMP p" + number + " m" + i / 40 + " * job " + i;
                 case 3, 4, 5, 6, 7 -> read + " STREAMS KEY >";
-                case 8 -> read + " STREAMS KEY 0";
+                case 8 ->
+                    i % 3 == 0
+                            ? "XNACK KEY jobs SILENT IDS 2 7-" + (i + 30) + " 7-" + i / 2 + " FORCE"
+                            : read + " STREAMS KEY 0";
                 case 9, 10 -> "XACK KEY jobs 7-" + (number * 50 + i) + " 7-" + i + " 7-" + (i + 1) + " 7-" + (i + 2);
                 case 11 -> "XCLAIM KEY jobs " + name + " 0 7-" + i + " 7-" + (i + 20);
                 case 12 -> "XAUTOCLAIM KEY slow " + name + " 0 7-" + i + " COUNT 3";

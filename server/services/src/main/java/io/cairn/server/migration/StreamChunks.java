@@ -49,6 +49,7 @@ final class StreamChunks extends ValueChunks {
     private final Set<ByteBuffer> groups = new HashSet<>(); // The groups that exist in the copy.
     private final Set<Consumer> seen = new HashSet<>(); // Consumers whose activity times are wrong in the copy.
     private final Map<Delivery, List<StreamId>> claims = new LinkedHashMap<>();
+    private final List<byte[][]> nacks = new ArrayList<>();
     private final List<byte[]> deleted = new ArrayList<>();
     // The producer messages of entries that have not been sent yet.
     private final NavigableMap<StreamId, StreamProducers.Message> messages = new TreeMap<>();
@@ -166,6 +167,10 @@ final class StreamChunks extends ValueChunks {
     }
 
     private void claim(StreamGroup group, PendingEntry entry) {
+        if (entry.isNacked()) {
+            nacks.add(commands.nack(group.name(), entry.id(), entry.deliveries()));
+            return;
+        }
         Consumer consumer = Consumer.of(group, entry.consumer());
         Delivery delivery = new Delivery(consumer, entry.deliveredMillis(), entry.deliveries());
         claims.computeIfAbsent(delivery, same -> new ArrayList<>()).add(entry.id());
@@ -184,6 +189,8 @@ final class StreamChunks extends ValueChunks {
                 delivery.millis,
                 delivery.deliveries)));
         claims.clear();
+        nacks.forEach(this::add);
+        nacks.clear();
         if (!deleted.isEmpty()) {
             add("XDEL", deleted);
             deleted.clear();
@@ -269,6 +276,17 @@ final class StreamChunks extends ValueChunks {
         // Sets entries-read again, because it was capped at the number of entries added by then.
         for (ByteBuffer name : groups) {
             group(name.array(), stream.group(name.array()));
+        }
+        stream.groups().forEach(this::orderNacked);
+    }
+
+    /** The chunks have nacked the entries in ID order. Nacking them again restores the order of their release. */
+    private void orderNacked(StreamGroup group) {
+        List<byte[]> ids = new ArrayList<>();
+        group.visitNacked(id -> ids.add(id.text()));
+        for (int from = 0; from < ids.size(); from += MAX_ELEMENTS) {
+            List<byte[]> part = ids.subList(from, Math.min(ids.size(), from + MAX_ELEMENTS));
+            add("XNACK", group.name(), "FAIL", "IDS", part.size(), part);
         }
     }
 

@@ -203,6 +203,13 @@ record Health(List<Problem> problems) {
                         "replica_synchronizes",
                         "This replica is performing a full resync from " + primary + ".",
                         "Wait. It keeps its previous data until the resync completes.");
+            } else if (!snapshot.text("link_snapshot_rejected").isEmpty()) {
+                critical(
+                        found,
+                        "link_down",
+                        "This replica cannot load the snapshot of its primary " + primary + ": "
+                                + snapshot.text("link_snapshot_rejected") + ".",
+                        "Remove the cause. The replica retries within ten minutes, or at once when you repeat REPLICAOF.");
             } else {
                 critical(
                         found,

@@ -165,7 +165,8 @@ public final class DumpFile implements SnapshotSource {
     public RdbReadOptions readOptions() {
         return RdbReadOptions.DEFAULT
                 .withDatabases((int) configuration.number(Directives.DATABASES))
-                .withChecksum(configuration.isYes(Directives.RDBCHECKSUM));
+                .withChecksum(configuration.isYes(Directives.RDBCHECKSUM))
+                .withSkipUnsupported(configuration.isYes(Directives.SKIP_UNSUPPORTED_KEYS));
     }
 
     private long read(Path file, EntrySink sink, RdbEvents events) throws IOException {

@@ -136,10 +136,8 @@ final class ReplicationInfo {
             fields.add("master_sync_seconds_left", installs ? 0 : progress == null ? -1 : progress.secondsLeft());
             fields.add("master_sync_last_io_seconds_ago", (now - link.lastReceivedMillis()) / 1000);
         }
-        fields.add("master_current_sync_attempts", link.statistics().connects());
-        fields.add(
-                "master_total_sync_attempts",
-                replication.earlierConnects() + link.statistics().connects());
+        fields.add("master_current_sync_attempts", link.statistics().currentConnects());
+        fields.add("master_total_sync_attempts", link.statistics().connects());
         if (up) {
             fields.add("master_link_up_since_seconds", (now - link.statistics().upSinceMillis()) / 1000);
         } else {
@@ -157,6 +155,7 @@ final class ReplicationInfo {
         fields.add("link_full_resumed", link.statistics().fullResyncsResumed());
         fields.add("link_corrupt_chunks", link.statistics().corruptChunks());
         addIfAny(fields, "link_last_restart_reason", link.statistics().lastRestartReason());
+        addIfAny(fields, "link_snapshot_rejected", link.rejection());
         addIfAny(fields, "link_last_refused", link.statistics().lastRefused());
         addIfAny(fields, "link_refused_reason", link.refusal());
         if (link.neededBytes() > 0) {

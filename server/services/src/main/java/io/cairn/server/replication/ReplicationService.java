@@ -174,7 +174,8 @@ public final class ReplicationService implements AutoCloseable {
                 nodeId.get(),
                 configuration.isYes(BackupDirectives.BACKUP_FOLLOWER),
                 configuration.number(Directives.REPL_FULL_SYNC_RATE),
-                configuration.number(Directives.REPL_FULL_SYNC_RETENTION) * 1000);
+                configuration.number(Directives.REPL_FULL_SYNC_RETENTION) * 1000,
+                configuration.isYes(Directives.SKIP_UNSUPPORTED_KEYS));
     }
 
     private QuorumSettings quorumSettings() {

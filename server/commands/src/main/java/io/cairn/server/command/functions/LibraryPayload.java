@@ -34,7 +34,7 @@ import java.util.Locale;
  */
 final class LibraryPayload {
     private static final int WRITTEN_VERSION = 10;
-    private static final int NEWEST_VERSION = 13;
+
     private static final int VALKEY_VERSION = 80;
     private static final int FIRST_VERSION_READ = 5;
     private static final int FOOTER_BYTES = 10;
@@ -67,7 +67,7 @@ final class LibraryPayload {
         int version = version(payload);
         int bytes = payload.length - FOOTER_BYTES;
         String magic = String.format(
-                Locale.ROOT, "REDIS%04d", Math.max(Math.min(version, NEWEST_VERSION), FIRST_VERSION_READ));
+                Locale.ROOT, "REDIS%04d", Math.max(Math.min(version, RdbReader.NEWEST_VERSION), FIRST_VERSION_READ));
         ByteBuffer stream = ByteBuffer.allocate(magic.length() + bytes + 1 + CRC_BYTES)
                 .put(magic.getBytes(StandardCharsets.US_ASCII))
                 .put(payload, 0, bytes)
@@ -97,7 +97,7 @@ final class LibraryPayload {
             ByteBuffer footer = ByteBuffer.wrap(payload).order(ByteOrder.LITTLE_ENDIAN);
             int version = footer.getShort(payload.length - FOOTER_BYTES) & 0xFFFF;
             long stated = footer.getLong(payload.length - CRC_BYTES);
-            boolean known = version <= NEWEST_VERSION || version == VALKEY_VERSION;
+            boolean known = version <= RdbReader.NEWEST_VERSION || version == VALKEY_VERSION;
             if (known && stated == Crc64.update(0, payload, 0, payload.length - CRC_BYTES)) {
                 return version;
             }

@@ -15,6 +15,7 @@ import io.cairn.engine.types.hash.Hashes;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
+import io.cairn.server.command.Expiry;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
 import io.cairn.snapshot.rdb.Crc64;
@@ -23,6 +24,7 @@ import io.cairn.snapshot.rdb.RdbException;
 import io.cairn.snapshot.rdb.RdbInput;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbReader;
+import io.cairn.snapshot.rdb.UnsupportedRdbTypeException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -49,7 +51,7 @@ import java.util.TreeMap;
 final class Dumps {
     private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] ABSTTL = "ABSTTL".getBytes(StandardCharsets.US_ASCII);
-    private static final int NEWEST_VERSION = 13;
+
     private static final int VALKEY_VERSION = 80;
 
     /** The newest RDB version and value type that Redis 7.0, and therefore every supported replica, reads. */
@@ -154,8 +156,11 @@ final class Dumps {
         require(ttl >= 0, "ERR Invalid TTL value, must be >= 0");
         byte[] payload = call.arg(3);
         require(hasValidFooter(payload), "ERR DUMP payload version or checksum are wrong");
-        byte[] row = value(batch, payload);
         long dueMillis = ttl == 0 ? MetaRow.NO_EXPIRY : options.absolute() ? ttl : ttl + batch.nowMillis();
+        if (ttl != 0 && dueMillis < 0) {
+            throw Expiry.invalid("restore");
+        }
+        byte[] row = value(call, payload);
         if (ttl != 0 && batch.mode().expiresImmediately(dueMillis)) {
             batch.set(call.db(), key, null);
             if (exists) {
@@ -250,12 +255,12 @@ final class Dumps {
         ByteBuffer footer = ByteBuffer.wrap(payload).order(ByteOrder.LITTLE_ENDIAN);
         int version = footer.getShort(payload.length - FOOTER_BYTES) & 0xFFFF;
         long stated = footer.getLong(payload.length - CRC_BYTES);
-        boolean known = version <= NEWEST_VERSION || version == VALKEY_VERSION;
+        boolean known = version <= RdbReader.NEWEST_VERSION || version == VALKEY_VERSION;
         return known && (stated == 0 || stated == Crc64.update(0, payload, 0, payload.length - CRC_BYTES));
     }
 
     /** The meta row of the value in a payload, built in the batch. */
-    private static byte[] value(CommandBatch batch, byte[] payload) {
+    private static byte[] value(Call call, byte[] payload) {
         int version = (payload[payload.length - FOOTER_BYTES + 1] & 0xFF) << 8
                 | payload[payload.length - FOOTER_BYTES] & 0xFF;
         String magic = version == VALKEY_VERSION
@@ -274,13 +279,18 @@ final class Dumps {
                 new ByteArrayInputStream(payload, 1, valueBytes),
                 new ByteArrayInputStream(tail))));
         RdbReader reader = new RdbReader(RdbInput.from(stream), READING);
-        try (ValueBuilder builder = new ValueBuilder(batch, valueBytes)) {
+        try (ValueBuilder builder = new ValueBuilder(call.batch(), valueBytes)) {
             boolean whole = reader.read(builder, RdbEvents.NONE) == length;
             byte[] row = builder.row();
             if (!whole || row == null || reader.keys() != 1) {
                 throw badFormat();
             }
             return row;
+        } catch (UnsupportedRdbTypeException e) {
+            throw e.isKnown()
+                    ? new CommandException("ERR Bad data format: the value for key " + call.text(1)
+                            + " is an array or a module value, which Cairn does not support")
+                    : badFormat();
         } catch (RdbException e) {
             throw badFormat();
         } catch (IOException e) {

@@ -44,6 +44,9 @@ public final class Payload {
     /** The RDB version for streams with idempotent producer state, in the format of Redis 8.6. */
     private static final int PRODUCERS_VERSION = 13;
 
+    /** The RDB version for streams with nacked entries, in the format of Redis 8.8. */
+    private static final int NACKED_VERSION = 14;
+
     private static final int FOOTER_BYTES = 10;
     private static final int BUFFER_BYTES = 8 << 10;
     private static final int SELECTION_BYTES = 2;
@@ -73,11 +76,11 @@ public final class Payload {
 
     /** Serializes a value. The payload includes the expiration times of hash fields but not that of the key. */
     public static Payload of(CommandBatch batch, byte[] row) {
-        return of(batch, row, version(row));
+        return of(batch, row, version(batch, row, false));
     }
 
-    private static int version(byte[] row) {
-        return version(row, false);
+    private static int version(CommandBatch batch, byte[] row, boolean forValkey) {
+        return !forValkey && StoredStream.hasNacked(batch, row) ? NACKED_VERSION : version(row, forValkey);
     }
 
     private static int version(byte[] row, boolean forValkey) {
@@ -102,7 +105,7 @@ public final class Payload {
             return null; // avoids reading the entire string first
         }
         try {
-            return of(batch, row, version(row, forValkey), maxBytes);
+            return of(batch, row, version(batch, row, forValkey), maxBytes);
         } catch (TooLargeException e) {
             return null;
         }
@@ -118,7 +121,7 @@ public final class Payload {
             payload.string(batch, row);
             payload.finish(VERSION);
         } else {
-            payload.write(version(row, forValkey), sink -> drain(batch, row, sink));
+            payload.write(version(batch, row, forValkey), sink -> drain(batch, row, sink));
         }
         return payload.bytes;
     }
@@ -139,7 +142,8 @@ public final class Payload {
 
     /** Serializes a stream without its entries, but with its groups, consumers and producers. */
     public static Payload ofGroups(CommandBatch batch, byte[] row) {
-        return written(version(row), Long.MAX_VALUE, sink -> StoredValues.drainGroups(batch, 0, NO_NAME, row, sink));
+        return written(
+                version(row, false), Long.MAX_VALUE, sink -> StoredValues.drainGroups(batch, 0, NO_NAME, row, sink));
     }
 
     private static Payload of(CommandBatch batch, byte[] row, int version) {

@@ -94,6 +94,11 @@ public final class ValueCommands {
         return of("XCLAIM", group, consumer, 0, ids, "TIME", millis, "RETRYCOUNT", deliveries, "JUSTID", "FORCE");
     }
 
+    /** Makes an entry pending without a consumer, with the given delivery count. */
+    public byte[][] nack(byte[] group, StreamId id, long deliveries) {
+        return of("XNACK", group, "FAIL", "IDS", 1, id, "RETRYCOUNT", deliveries, "FORCE");
+    }
+
     /** Records an entry as a message of an idempotent producer. */
     public byte[][] message(byte[] producer, byte[] name, StreamId id) {
         return of("XIDMPRECORD", producer, name, id);

@@ -30,6 +30,8 @@ import java.util.stream.LongStream;
  * <p><i>Immutable.</i>
  */
 final class Algebra {
+    private static final String[] LOGGED = {Command.AS_CALLED, SortedSetEffects.DELETED, SortedSetEffects.STORED};
+
     private Algebra() {}
 
     private enum Operation {
@@ -41,11 +43,17 @@ final class Algebra {
     private enum Aggregate {
         SUM,
         MIN,
-        MAX;
+        MAX,
+        COUNT;
+
+        /** What an input contributes for a member. COUNT sums the weights and ignores the scores. */
+        double weighted(double score, double weight) {
+            return this == COUNT ? weight : score * weight;
+        }
 
         double of(double one, double other) {
             return switch (this) {
-                case SUM -> zeroIfNan(one + other);
+                case SUM, COUNT -> zeroIfNan(one + other);
                 case MIN -> other < one ? other : one;
                 case MAX -> other > one ? other : one;
             };
@@ -57,8 +65,8 @@ final class Algebra {
                 read("zunion", Operation.UNION).build(),
                 read("zinter", Operation.INTERSECTION).build(),
                 read("zdiff", Operation.DIFFERENCE).build(),
-                store("zunionstore", Operation.UNION).build(),
-                store("zinterstore", Operation.INTERSECTION).build(),
+                store("zunionstore", Operation.UNION).logs(LOGGED).build(),
+                store("zinterstore", Operation.INTERSECTION).logs(LOGGED).build(),
                 store("zdiffstore", Operation.DIFFERENCE).build(),
                 SortedSetCalls.declare("zintercard", -3, Algebra::zintercard, Flag.READONLY, Flag.MOVABLEKEYS)
                         .keys(KeySpec.count(1, RO, ACCESS))
@@ -80,6 +88,7 @@ final class Algebra {
     private static final class Inputs {
         private final List<Input> inputs = new ArrayList<>();
         private Aggregate aggregate = Aggregate.SUM;
+        private boolean counts; // whether any AGGREGATE option is COUNT
         private boolean withScores;
         private long limit;
 
@@ -103,6 +112,7 @@ final class Algebra {
                     i += 1 + (int) keys;
                 } else if (combines && left > 1 && call.is(i, "aggregate")) {
                     aggregate = aggregate(call, i + 1);
+                    counts |= aggregate == Aggregate.COUNT;
                     i += 2;
                 } else if (!store && !countOnly && call.is(i, "withscores")) {
                     withScores = true;
@@ -136,6 +146,9 @@ final class Algebra {
             if (call.is(at, "max")) {
                 return Aggregate.MAX;
             }
+            if (call.is(at, "count")) {
+                return Aggregate.COUNT;
+            }
             throw CommandException.syntax();
         }
 
@@ -166,7 +179,13 @@ final class Algebra {
     private static Reply store(Call call, String command, Operation operation) {
         Inputs inputs = new Inputs(call, command, 2, operation, true, false);
         HeapReservation reservation = call.batch().wants().gather(inputs.maxSize(operation));
-        return RangeCommands.store(call, command, call.arg(1), result(inputs, operation, reservation));
+        List<Scored> result = result(inputs, operation, reservation);
+        boolean replaces = inputs.counts && call.batch().writeHead(call.db(), call.arg(1)) != null;
+        Reply stored = RangeCommands.store(call, command, call.arg(1), result);
+        if (inputs.counts) { // replicas before Redis 8.8 would reject the option
+            SortedSetEffects.stored(call, call.arg(1), replaces, result);
+        }
+        return stored;
     }
 
     private static Reply zintercard(Call call) {
@@ -204,7 +223,7 @@ final class Algebra {
         Union union = new Union(reservation);
         for (Input input : inputs.inputs) {
             input.forEach(scored -> {
-                double score = zeroIfNan(scored.score() * input.weight());
+                double score = zeroIfNan(inputs.aggregate.weighted(scored.score(), input.weight()));
                 union.add(new Scored(scored.bytes(), scored.start(), scored.end(), score), inputs.aggregate::of);
                 return true;
             });
@@ -218,13 +237,13 @@ final class Algebra {
         Input first = inputs.inputs.get(0);
         try (Others others = new Others(inputs)) {
             first.forEach(scored -> {
-                double score = zeroIfNan(scored.score() * first.weight());
+                double score = zeroIfNan(inputs.aggregate.weighted(scored.score(), first.weight()));
                 for (Input.Scores other : others.scores) {
                     double found = other.of(scored);
                     if (Double.isNaN(found)) {
                         return true;
                     }
-                    score = inputs.aggregate.of(score, found * other.weight());
+                    score = inputs.aggregate.of(score, inputs.aggregate.weighted(found, other.weight()));
                 }
                 return visitor.test(new Scored(scored.bytes(), scored.start(), scored.end(), score));
             });

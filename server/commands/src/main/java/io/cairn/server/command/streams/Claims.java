@@ -149,17 +149,18 @@ final class Claims {
         if (options.deliveries >= 0) {
             deliveries = options.deliveries;
         } else if (!justId) {
-            deliveries++;
+            deliveries = before == null ? 2 : before.nextDeliveries();
         }
         take(consumer, before, id, fields, argument, options.deliveredMillis, deliveries);
     }
 
     private boolean isTooYoung(PendingEntry entry) {
-        return minIdleMillis > 0 && nowMillis - entry.deliveredMillis() < minIdleMillis;
+        return minIdleMillis > 0 && !entry.isNacked() && nowMillis - entry.deliveredMillis() < minIdleMillis;
     }
 
     private void forget(PendingEntry entry, byte[] id) {
-        effects.claim(id, entry.consumer(), entry.deliveredMillis(), entry.deliveries());
+        effects.claim(
+                id, entry.isNacked() ? call.arg(3) : entry.consumer(), entry.deliveredMillis(), entry.deliveries());
         group.release(entry);
         call.changed(1);
         logged = true;
@@ -264,7 +265,7 @@ final class Claims {
                         fields,
                         entry.id().text(),
                         nowMillis,
-                        entry.deliveries() + (justId ? 0 : 1));
+                        justId ? entry.deliveries() : entry.nextDeliveries());
                 left--;
             }
             return true;

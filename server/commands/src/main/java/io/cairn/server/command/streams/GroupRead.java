@@ -109,7 +109,7 @@ final class GroupRead {
                 && stream.lastEntryId().isAfter(group.lastId());
     }
 
-    /** The pending entries that have been idle long enough to be claimed, oldest delivery first, up to COUNT. */
+    /** The pending entries that have been idle long enough to be claimed, up to COUNT: nacked ones first, then by delivery time. */
     private static List<PendingEntry> idle(Call call, ReadRequest request, StoredStream stream, StreamGroup group) {
         if (request.claimMillis() < 0) {
             return List.of();
@@ -122,7 +122,9 @@ final class GroupRead {
             }
             return true;
         });
-        found.sort(Comparator.comparingLong(PendingEntry::deliveredMillis).thenComparing(PendingEntry::id));
+        found.sort(Comparator.comparingLong(PendingEntry::deliveredMillis)
+                .thenComparingLong(PendingEntry::nackNumber)
+                .thenComparing(PendingEntry::id));
         return request.count() > 0 && found.size() > request.count() ? found.subList(0, (int) request.count()) : found;
     }
 
@@ -164,8 +166,8 @@ final class GroupRead {
                 now - entry.deliveredMillis(),
                 entry.deliveries());
         consumer.active(now);
-        group.claim(entry, entry.id(), consumer, now, entry.deliveries() + 1);
-        effects.claim(entry.id().text(), consumer.name(), now, entry.deliveries() + 1);
+        group.claim(entry, entry.id(), consumer, now, entry.nextDeliveries());
+        effects.claim(entry.id().text(), consumer.name(), now, entry.nextDeliveries());
     }
 
     /** Adds an entry to the reply. With CLAIM, its idle time and previous delivery count are included. */
@@ -189,8 +191,8 @@ final class GroupRead {
                 entries.add(Reply.array(List.of(StreamCalls.id(entry.id()), Reply.NULL_ARRAY)));
             } else {
                 entries.add(StreamCalls.entry(entry.id(), words));
-                group.claim(entry, entry.id(), consumer, now, entry.deliveries() + 1);
-                effects.claim(entry.id().text(), consumer.name(), now, entry.deliveries() + 1);
+                group.claim(entry, entry.id(), consumer, now, entry.nextDeliveries());
+                effects.claim(entry.id().text(), consumer.name(), now, entry.nextDeliveries());
             }
         }
     }

@@ -119,6 +119,12 @@ final class InfoCommands {
         add(fields, "entries-read", orNull(group.entriesRead()));
         add(fields, "lag", lag(state, group));
         add(fields, "pel-count", Reply.integer(group.pending()));
+        List<StreamConsumer> all = group.consumers();
+        long nacked = group.pending()
+                - all.stream().mapToLong(StreamConsumer::pending).sum();
+        if (nacked > 0) { // clients written for Redis 8.6 may reject a field that they do not know
+            add(fields, "nacked-count", Reply.integer(nacked));
+        }
         List<Reply> pending = new ArrayList<>();
         group.visitPending(StreamId.ZERO, StreamId.LAST, entry -> {
             pending.add(Reply.array(List.of(
@@ -130,7 +136,7 @@ final class InfoCommands {
         });
         add(fields, "pending", Reply.array(pending));
         List<Reply> consumers = new ArrayList<>();
-        group.consumers().forEach(consumer -> consumers.add(full(group, consumer, count)));
+        all.forEach(consumer -> consumers.add(full(group, consumer, count)));
         add(fields, "consumers", Reply.array(consumers));
         return new Reply.Pairs(fields);
     }

@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands on pending entries: XACK, XPENDING, and the declarations of XACKDEL, XCLAIM and XAUTOCLAIM.
+ * The commands on pending entries: XACK, XPENDING, and the declarations of XACKDEL, XNACK, XCLAIM and XAUTOCLAIM.
  *
  * <p><i>Immutable.</i>
  */
@@ -40,6 +40,9 @@ final class PendingCommands {
                 StreamCalls.declare("xackdel", -6, Deletion::xackdel, Flag.WRITE, Flag.FAST)
                         .keys(KeySpec.one(1, RW, UPDATE, DELETE))
                         .logs(Deletion.ACKNOWLEDGED, Deletion.DELETED_ENTRIES)
+                        .build(),
+                StreamCalls.declare("xnack", -7, Nacks::xnack, Flag.WRITE, Flag.FAST)
+                        .keys(KeySpec.one(1, RW, UPDATE))
                         .build(),
                 StreamCalls.declare("xpending", -3, PendingCommands::xpending, Flag.READONLY)
                         .keys(KeySpec.one(1, RO, ACCESS))
@@ -145,11 +148,11 @@ final class PendingCommands {
         long now = call.batch().nowMillis();
         Predicate<PendingEntry> visitor = entry -> {
             long idle = now - entry.deliveredMillis();
-            if (minIdle == 0 || idle >= minIdle) {
+            if (minIdle == 0 || entry.isNacked() || idle >= minIdle) {
                 found.add(Reply.array(List.of(
                         StreamCalls.id(entry.id()),
                         Reply.bulk(entry.consumer()),
-                        Reply.integer(Math.max(0, idle)),
+                        Reply.integer(entry.isNacked() ? -1 : Math.max(0, idle)),
                         Reply.integer(entry.deliveries()))));
             }
             return found.size() < count;

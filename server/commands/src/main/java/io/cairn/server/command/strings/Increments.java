@@ -51,14 +51,18 @@ final class Increments {
     static Reply incrbyfloat(Call call) {
         byte[] row = call.write(1, ValueType.STRING);
         byte[] sum = LongDouble.sum(number(row), call.arg(2));
-        set(call, row, sum, sum.length <= 44 ? Encoding.EMBSTR : Encoding.RAW);
+        set(call, row, sum, encodingOfFloat(sum));
         call.notify(Event.STRING, "incrbyfloat", call.arg(1));
         call.propagate(SET, call.arg(1), sum, KEEPTTL);
         return Reply.bulk(sum);
     }
 
+    static Encoding encodingOfFloat(byte[] text) {
+        return text.length <= 44 ? Encoding.EMBSTR : Encoding.RAW;
+    }
+
     /** The value to parse: "0" for a missing key, or an invalid placeholder if it is too long to be a number. */
-    private static byte[] number(byte @Nullable [] row) {
+    static byte[] number(byte @Nullable [] row) {
         if (row == null) {
             return ZERO;
         }

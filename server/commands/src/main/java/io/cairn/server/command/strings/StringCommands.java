@@ -155,6 +155,12 @@ public final class StringCommands {
                         .keys(KeySpec.one(1, RW, ACCESS, UPDATE))
                         .group("string")
                         .build(),
+                Command.of("increx", -2, BoundedIncrement::increx)
+                        .logs("SET key sum [KEEPTTL | PXAT unix-time-milliseconds]", "DEL key")
+                        .flags(WRITE, DENYOOM, FAST)
+                        .keys(KeySpec.one(1, RW, ACCESS, UPDATE))
+                        .group("string")
+                        .build(),
                 Command.of("getrange", 4, Ranges::getrange)
                         .flags(READONLY)
                         .keys(KeySpec.one(1, RO, ACCESS))

@@ -64,6 +64,7 @@ class SlotMovesIT {
         client.succeed("XREADGROUP", "GROUP", "readers", "ann", "COUNT", 20, "STREAMS", stream, ">");
         client.succeed("XREADGROUP", "GROUP", "readers", "ben", "COUNT", 5, "STREAMS", stream, ">");
         client.succeed("XACK", stream, "readers", "3-1");
+        client.succeed("XNACK", stream, "readers", "FATAL", "IDS", 2, "9-1", "4-1");
         client.succeed("XADD", "{b}empty", "5-5", "field", "value");
         client.succeed("XDEL", "{b}empty", "5-5");
         client.succeed("XGROUP", "CREATE", "{b}never", "readers", "$", "MKSTREAM");

@@ -49,7 +49,7 @@ final class KeyCommandWriter implements EntrySink {
     private StreamId keptFrom = StreamId.ZERO; // No entry from this ID on has been deleted.
 
     /**
-     * @param knowsProducers whether the target supports XCFGSET and XIDMPRECORD
+     * @param knowsProducers whether the target supports XCFGSET, XIDMPRECORD and XNACK
      */
     KeyCommandWriter(Output output, boolean knowsProducers) {
         this.output = output;
@@ -150,6 +150,13 @@ final class KeyCommandWriter implements EntrySink {
             StreamPart.Pending entry = pending.find(next.id());
             output.command(
                     commands.claim(group, consumer, List.of(entry.id()), entry.deliveredMillis(), entry.deliveries()));
+        } else if (part instanceof StreamPart.Nacked next) {
+            long deliveries = pending.find(next.id()).deliveries();
+            // On another server, a consumer with an empty name holds the entry, which is idle since time 0.
+            output.command(
+                    knowsProducers
+                            ? commands.nack(group, next.id(), deliveries)
+                            : commands.claim(group, new byte[0], List.of(next.id()), 0, deliveries));
         } else if (knowsProducers) {
             ofProducers(part);
         }
