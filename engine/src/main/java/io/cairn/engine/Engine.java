@@ -274,8 +274,8 @@ public final class Engine implements Closeable {
      * secondary ID, and the next write emits a SELECT.
      *
      * <p>The rest of the WAL is applied first. If it contains a command that cannot be executed, the WAL is truncated
-     * there. The node's history then ends at the applied offset, and replicas that are further ahead need a full
-     * resync.
+     * there, and the rest is saved (see {@link LostWrites}). The node's history then ends at the applied offset, and
+     * replicas that are further ahead need a full resync.
      */
     public void promote() {
         history.promote();
@@ -341,7 +341,8 @@ public final class Engine implements Closeable {
     /**
      * Durably replaces the current keyspace with the received one, which the next batch will see. Readers of the old
      * WAL and its checkpoints must already have been asked to stop. Local writes that the primary lacks are saved
-     * first, see {@link LostWrites}.
+     * first, see {@link LostWrites}. A member of a quorum group also keeps the old generation, unless the snapshot is
+     * known to continue it.
      *
      * @param primary the primary's replication ids, or null if it did not report them
      * @param isWanted evaluated under the exclusive lock, since the role or the primary may have changed meanwhile

@@ -18,6 +18,7 @@ import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.LogTail;
 import io.cairn.engine.replay.Replay;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.types.Libraries;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import java.io.IOException;
@@ -80,8 +81,35 @@ final class KeyspaceReplacer {
                 if (isWanted.getAsBoolean()) {
                     String snapshotId = next.keyspace().state().identity().id();
                     LostWrites.keepBeforeFullResync(data, active.keyspace(), active.identity(), primary, snapshotId);
+                    if (mustKeep(
+                            primary == null ? LogIdentity.of(snapshotId) : primary,
+                            next.keyspace().end())) {
+                        data.announceReplaced(
+                                active.generation().name(), context.clock().wallMillis());
+                    }
                 }
             });
+        }
+    }
+
+    /**
+     * Returns whether the current data must outlive a full resync. It may hold the last copy of a committed write,
+     * unless the snapshot is known to include its whole history.
+     */
+    private boolean mustKeep(LogIdentity primary, long snapshotOffset) {
+        Keyspace old = active.keyspace();
+        boolean isQuorumMember = context.committed().required() > 0 || data.hasQuorumState();
+        boolean isContinued = Math.min(active.identity().commonEnd(primary), snapshotOffset) >= old.end();
+        return isQuorumMember && !isContinued && old.wal() != null && mayHaveData(old);
+    }
+
+    /** Reads the lag first, because the applier may be running. A store that cannot be read counts as having data. */
+    private static boolean mayHaveData(Keyspace keyspace) {
+        try {
+            return keyspace.lagBytes() > 0 || keyspace.state().allKeys() > 0 || Libraries.exist(keyspace.store());
+        } catch (StorageException e) {
+            LOG.warn("cannot determine whether the old keyspace is empty; keeping it reason=\"{}\"", e.getMessage());
+            return true;
         }
     }
 
@@ -131,6 +159,7 @@ final class KeyspaceReplacer {
                     next.keyspace().state().identity().id());
             next.close();
             data.delete(next.name());
+            data.moveReplaced(active.generation().name());
             return false;
         }
         LOG.info(
@@ -145,6 +174,7 @@ final class KeyspaceReplacer {
         }
         next.keyspace().refillCaches();
         context.steps().at(Step.BEFORE_DELETE);
+        data.moveReplaced(next.name());
         data.delete(old[0].name());
         return true;
     }

@@ -3,6 +3,7 @@ package io.cairn.engine;
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.directory.LostWrites;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
@@ -96,6 +97,7 @@ final class ReplicationHistory {
             if (isFullyApplied) {
                 context.keyspace().identity(next, context.steps());
             } else {
+                LostWrites.keepUnapplied(data, context.keyspace());
                 active.cutLog(() -> active.generation().cutAtApplied(data, options, next, context.steps()));
             }
             context.keyspace().forceSelect();

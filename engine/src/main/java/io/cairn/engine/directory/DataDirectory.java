@@ -14,9 +14,14 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +41,7 @@ import org.slf4j.LoggerFactory;
  *   gen-000007/wal.new/  a WAL that is about to replace wal/; wal.old/ is the replaced one
  *   gen-000008/          a new generation that is being filled, see {@link Staging}
  *   cut-off/             writes discarded by a rollback, see {@link LostWrites}
+ *   replaced/TIME-gen-000006/  a data directory with a generation that a full resync replaced
  *   checkpoints/         hard-linked copies of the row store that are being read
  *   temp-gen-000007.*    a file of that generation that is being written
  * </pre>
@@ -43,6 +49,9 @@ import org.slf4j.LoggerFactory;
  * <p>A generation becomes current when a new CURRENT is renamed over the old one. Anything else that a crash leaves
  * behind is deleted at the next open. The first generation is recorded in CURRENT before it is created, so a crash
  * cannot produce a generation without a CURRENT file, and such a directory is rejected.
+ *
+ * <p>A generation that must outlive its replacement is {@linkplain #announceReplaced announced} before CURRENT changes.
+ * The next open then moves it to {@code replaced/} instead of deleting it.
  *
  * <p><i>Guarded by the engine.</i>
  */
@@ -52,6 +61,10 @@ public final class DataDirectory implements Closeable {
     private static final String FORMAT = "cairn 1 ";
     private static final String GENERATION = "gen-";
     private static final String TEMPORARY = "temp-";
+    private static final String REPLACED = "replaced";
+    private static final Pattern REPLACED_NAME = Pattern.compile("[0-9]{8}T[0-9]{6}Z-(" + GENERATION + "[0-9]+)");
+    private static final DateTimeFormatter REPLACED_TIME =
+            DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     /** The state of the current generation, as recorded in CURRENT. */
     public enum Stage {
@@ -281,7 +294,98 @@ public final class DataDirectory implements Closeable {
         if (stage != Stage.MAKING) {
             syncDirectory(root.resolve(generation));
         }
+        writeCurrent(generation, stage);
+    }
+
+    private void writeCurrent(String generation, Stage stage) throws IOException {
         write(CURRENT, FORMAT + generation + " " + stage.word() + "\n");
+    }
+
+    /** Returns whether the node has ever stored the state of a quorum group here. */
+    public boolean hasQuorumState() {
+        return Files.exists(root.resolve("quorum"));
+    }
+
+    /**
+     * Durably records that the current generation is to be kept once another one has replaced it. The record is the
+     * data directory that will receive the generation, with only its CURRENT file.
+     */
+    public void announceReplaced(String generation, long wallMillis) throws IOException {
+        String name = REPLACED_TIME.format(Instant.ofEpochMilli(wallMillis)) + "-" + generation;
+        Path target = Files.createDirectories(root.resolve(REPLACED).resolve(name));
+        unlocked(target).writeCurrent(generation, Stage.REPLICA);
+        syncDirectory(root.resolve(REPLACED));
+        syncDirectory(root);
+    }
+
+    /**
+     * Moves the {@linkplain #announceReplaced announced} generations, which must be closed, to {@code replaced/}. An
+     * announcement of the current generation is withdrawn, because its replacement did not happen.
+     */
+    public void moveReplaced(@Nullable String currentGeneration) throws IOException {
+        for (Path target : replacedNewestFirst()) {
+            if (!unlocked(target).generations().isEmpty()) {
+                continue;
+            }
+            String name = REPLACED_NAME.matcher(target.getFileName().toString()).replaceFirst("$1");
+            if (name.equals(currentGeneration) || !Files.exists(generation(name))) {
+                delete(target);
+                continue;
+            }
+            delete(rollbackPoints(name));
+            Files.move(generation(name), target.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+            syncDirectory(target);
+            syncDirectory(root);
+            LOG.warn("kept the data that a full resync replaced path={}", target);
+        }
+    }
+
+    /** Returns the data directories in {@code replaced/} that have received their generation. */
+    public List<Path> replaced() throws IOException {
+        List<Path> complete = new ArrayList<>();
+        for (Path target : replacedNewestFirst()) {
+            try {
+                if (!unlocked(target).generations().isEmpty()) {
+                    complete.add(target);
+                }
+            } catch (NoSuchFileException e) {
+                LOG.debug("replaced data was removed while it was being listed path={}", target);
+            }
+        }
+        return complete;
+    }
+
+    private List<Path> replacedNewestFirst() throws IOException {
+        if (!Files.isDirectory(root.resolve(REPLACED))) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(root.resolve(REPLACED))) {
+            return files.filter(path ->
+                            REPLACED_NAME.matcher(path.getFileName().toString()).matches())
+                    .filter(Files::isDirectory)
+                    .sorted(Comparator.reverseOrder())
+                    .toList();
+        }
+    }
+
+    /**
+     * Deletes one of the {@link #replaced} directories. It is renamed first, so that a crash cannot leave a part of it
+     * under its name.
+     *
+     * @return false if a server is running on that directory, which is then unchanged
+     */
+    public boolean deleteReplaced(Path directory) throws IOException {
+        Path doomed = temporary(REPLACED);
+        delete(doomed);
+        try (DataDirectory unused = openReadOnly(directory)) {
+            if (unused == null) {
+                return false;
+            }
+            Files.move(directory, doomed, StandardCopyOption.ATOMIC_MOVE);
+        }
+        syncDirectory(root.resolve(REPLACED));
+        delete(doomed);
+        return true;
     }
 
     /** Atomically and durably replaces a small text file. */
@@ -424,13 +528,14 @@ public final class DataDirectory implements Closeable {
 
     /**
      * Deletes what a crash can leave behind: checkpoints, temporary files, and other generations unless they can be
-     * resumed.
+     * resumed or are to be kept as replaced data.
      */
     public void deleteLeftovers(@Nullable String currentGeneration) throws IOException {
         ResumeNote resumable = unfinished();
         if (resumable == null) {
             deleteNote();
         }
+        moveReplaced(currentGeneration);
         for (Path generation : generations()) {
             String name = generation.getFileName().toString();
             if (!name.equals(currentGeneration) && (resumable == null || !name.equals(resumable.generation()))) {
@@ -443,6 +548,7 @@ public final class DataDirectory implements Closeable {
         }
         delete(root.resolve("checkpoints"));
         delete(temporary("cut-off"));
+        delete(temporary(REPLACED));
         Files.deleteIfExists(root.resolve(CURRENT + ".tmp"));
     }
 

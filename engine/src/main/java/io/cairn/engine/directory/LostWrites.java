@@ -5,15 +5,16 @@ import io.cairn.engine.replay.LogTail;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalReader;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -26,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * Saves the writes that a former primary must discard because the new primary never received them.
  *
  * <p>The file holds commands in RESP, including {@code SELECT}, so {@code redis-cli --pipe} can execute them. Its name
- * gives the range of replication offsets and the replication ID: {@code cut-off/FIRST-LAST-ID.resp}. The newest
- * {@value #MAX_FILES} files are kept. No file is created if there are no writes.
+ * gives the range of replication offsets and the replication ID: {@code cut-off/FIRST-LAST-ID.resp}. The files are
+ * retained like all replaced data. No file is created if there are no writes.
  *
  * <p>If the primary does not report its replication ids, the point of divergence is unknown. The file then holds the
  * most recent writes, some of which the primary may have, and its name starts with {@value #UNVERIFIED}.
@@ -35,8 +36,6 @@ import org.slf4j.LoggerFactory;
  * <p><i>Confined to the calling thread.</i>
  */
 public final class LostWrites implements LogTail.Changes, Closeable {
-    static final int MAX_FILES = 20;
-
     private static final Logger LOG = LoggerFactory.getLogger(LostWrites.class);
     private static final int BUFFER_BYTES = 256 << 10;
     private static final long UNVERIFIED_MAX_BYTES = 64 << 20;
@@ -44,6 +43,7 @@ public final class LostWrites implements LogTail.Changes, Closeable {
     private static final String SUFFIX = ".resp";
     private static final Pattern NAME = Pattern.compile("(?:" + UNVERIFIED + ")?[0-9]+-([0-9]{1,18})-(.+)\\" + SUFFIX);
 
+    private final DataDirectory data;
     private final Path directory;
     private final Path temporary;
     private @Nullable FileOutputStream disk;
@@ -51,12 +51,62 @@ public final class LostWrites implements LogTail.Changes, Closeable {
     private int selected = -1;
     private long commands;
 
+    private LostWrites(DataDirectory data) {
+        this.data = data;
+        this.directory = data.cutOffWrites();
+        this.temporary = data.temporary("cut-off");
+    }
+
+    /** Returns the files of saved writes, in no particular order. */
+    public static List<Path> files(DataDirectory data) throws IOException {
+        if (!Files.isDirectory(data.cutOffWrites())) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(data.cutOffWrites())) {
+            return files.filter(
+                            file -> NAME.matcher(file.getFileName().toString()).matches())
+                    .toList();
+        }
+    }
+
     /**
-     * @param temporary the path at which the file is written before it is renamed, on the same file system
+     * Saves the part of the WAL that a replica could not apply, before its promotion discards it. The bytes are copied
+     * without parsing, because they may be malformed or too large for the heap. A failure does not prevent the
+     * promotion.
      */
-    LostWrites(Path directory, Path temporary) {
-        this.directory = directory;
-        this.temporary = temporary;
+    public static void keepUnapplied(DataDirectory data, Keyspace keyspace) {
+        Wal wal = keyspace.wal();
+        if (wal == null) {
+            return;
+        }
+        LogIdentity own = keyspace.state().identity();
+        long applied = keyspace.state().offset();
+        long end = wal.end();
+        deleteUnfinished(data.cutOffWrites(), own, end);
+        try (LostWrites writes = new LostWrites(data);
+                WalReader reader = wal.reader(applied)) {
+            OutputStream to = writes.open();
+            to.write(RequestEncoder.encode(
+                    "SELECT", Integer.toString(Math.max(keyspace.state().streamDb(), 0))));
+            ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+            while (reader.read(buffer.clear()) > 0) {
+                to.write(buffer.array(), 0, buffer.position());
+            }
+            Path file = writes.publish("", own.id(), applied, end);
+            LOG.warn(
+                    "saved the writes that could not be applied id={} offset={} end={} file={}",
+                    own.id(),
+                    applied,
+                    end,
+                    file);
+        } catch (IOException | RuntimeException e) {
+            LOG.error(
+                    "failed to save the writes that could not be applied id={} offset={} end={}",
+                    own.id(),
+                    applied,
+                    end,
+                    e);
+        }
     }
 
     /** Saves the writes that the WAL holds after {@code position} and returns a summary of that tail. */
@@ -111,9 +161,19 @@ public final class LostWrites implements LogTail.Changes, Closeable {
             throws IOException {
         long end = wal.end();
         deleteUnfinished(data.cutOffWrites(), identity, end);
-        try (LostWrites writes = new LostWrites(data.cutOffWrites(), data.temporary("cut-off"))) {
+        try (LostWrites writes = new LostWrites(data)) {
             LogTail tail = LogTail.read(wal, position, writes);
-            writes.keep(prefix, identity.id(), tail.position(), end);
+            Path file = writes.publish(prefix, identity.id(), tail.position(), end);
+            if (file != null) {
+                LOG.warn(
+                        "saved {} commands={} id={} offset={} end={} file={}",
+                        prefix.isEmpty() ? "the writes that the new primary never received" : "the most recent writes",
+                        writes.commands,
+                        identity.id(),
+                        tail.position(),
+                        end,
+                        file);
+            }
             return tail;
         }
     }
@@ -178,16 +238,16 @@ public final class LostWrites implements LogTail.Changes, Closeable {
     }
 
     /**
-     * Durably renames the file into place, if anything was written.
+     * Durably renames the file into place, and returns its path, or null if nothing was written.
      *
      * @param position the WAL offset after which the writes were logged
      * @param end the end offset of the WAL
      */
-    private void keep(String prefix, String id, long position, long end) throws IOException {
+    private @Nullable Path publish(String prefix, String id, long position, long end) throws IOException {
         FileOutputStream file = disk;
         OutputStream open = out;
         if (file == null || open == null) {
-            return;
+            return null;
         }
         open.flush();
         file.getChannel().force(true);
@@ -195,28 +255,8 @@ public final class LostWrites implements LogTail.Changes, Closeable {
         Path named = directory.resolve(prefix + (position + 1) + "-" + end + "-" + id + SUFFIX);
         Files.move(temporary, named, StandardCopyOption.ATOMIC_MOVE);
         DataDirectory.syncDirectory(directory);
-        LOG.warn(
-                "saved {} commands={} id={} offset={} end={} file={}",
-                prefix.isEmpty() ? "the writes that the new primary never received" : "the most recent writes",
-                commands,
-                id,
-                position,
-                end,
-                named);
-        deleteOldest();
-    }
-
-    private void deleteOldest() throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            List<Path> newestFirst = files.filter(file -> file.toString().endsWith(SUFFIX))
-                    .sorted(Comparator.comparingLong(
-                                    (Path file) -> file.toFile().lastModified())
-                            .reversed())
-                    .toList();
-            for (Path old : newestFirst.subList(Math.min(MAX_FILES, newestFirst.size()), newestFirst.size())) {
-                Files.deleteIfExists(old);
-            }
-        }
+        DataDirectory.syncDirectory(data.root()); // the directory may be new
+        return named;
     }
 
     @Override

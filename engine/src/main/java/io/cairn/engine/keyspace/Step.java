@@ -34,6 +34,6 @@ public enum Step {
     BEFORE_CURRENT,
     /** CURRENT was replaced. */
     AFTER_CURRENT,
-    /** A replaced keyspace is about to be deleted. */
+    /** A replaced keyspace is about to be deleted, or to be moved away if it is kept. */
     BEFORE_DELETE
 }

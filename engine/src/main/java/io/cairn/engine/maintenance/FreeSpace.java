@@ -71,7 +71,12 @@ final class FreeSpace {
 
     /** Returns whether the free space is less than {@code times} the minimum. */
     boolean isBelow(int times) {
-        return usableBytes.getAsLong() < times * minFreeBytes();
+        return bytesBelow(times) > 0;
+    }
+
+    /** Returns by how many bytes the free space is less than {@code times} the minimum, or 0 if it is not. */
+    long bytesBelow(int times) {
+        return Math.max(0, times * Math.min(minFreeBytes(), Long.MAX_VALUE / times) - usableBytes.getAsLong());
     }
 
     /** Refuses writes if free space is too low, and accepts them again once there is enough. */

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *       and wakes the other tasks if anything was written or a key has expired. On an idle server it runs once per
  *       second, or when a key expires.
  *   <li>{@code janitor} expires and evicts keys.
- *   <li>{@code log-retention} flushes rows and deletes old WAL segments.
+ *   <li>{@code log-retention} flushes rows, and deletes old WAL segments and expired {@link ReplacedData}.
  *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
  *   <li>{@code idle-compaction} reclaims the space of deleted rows when there are too few writes to do so.
  *   <li>{@code scrub} verifies the checksums of all files and keeps track of the corrupt ones.
@@ -47,6 +47,7 @@ public final class Janitor {
     private static final long TICK_MILLIS = 100;
     private static final long IDLE_MILLIS = 1000;
     private static final int ROLLBACK_SPACE_FACTOR = 4; // rollback points need this multiple of the minimum free space
+    private static final int REPLACED_SPACE_FACTOR = 2; // and replaced data this multiple
 
     private final ActiveGeneration active;
     private final Evictor evictor;
@@ -58,6 +59,7 @@ public final class Janitor {
     private final CommandBatch evicting;
     private final Collector collector;
     private final Scrubber scrubber;
+    private final ReplacedData replaced;
     private final Task deletions;
     private final List<Task> others;
     private final Task watch;
@@ -77,6 +79,7 @@ public final class Janitor {
         this.context = context;
         this.clock = context.clock();
         space = new FreeSpace(context, options, active::usableBytes);
+        replaced = new ReplacedData(data, clock);
         expirer = new Expirer(context);
         ttlStatistics = new TtlStatistics(context);
         evicting = new CommandBatch(context, true);
@@ -153,6 +156,11 @@ public final class Janitor {
         return scrubber;
     }
 
+    /** Returns the retention of replaced data. */
+    public ReplacedData replacedData() {
+        return replaced;
+    }
+
     /** Sets the free space required to accept writes. It takes effect at the next check. */
     public void minFreeBytes(long bytes) {
         space.minFreeBytes(bytes);
@@ -207,6 +215,7 @@ public final class Janitor {
     }
 
     private boolean checkAndWake() {
+        replaced.free(space.bytesBelow(REPLACED_SPACE_FACTOR));
         space.check();
         others.forEach(Task::wakeIfWritten);
         if (clock.wallMillis() >= expirer.nextMillis() || ttlStatistics.isScanning()) {
@@ -216,6 +225,7 @@ public final class Janitor {
     }
 
     private boolean retain(LogRetentionTask retention) throws IOException {
+        replaced.expire();
         retention.runOnce();
         context.keyspace().store().usableBytes(active.usableBytes());
         return false;

@@ -85,6 +85,14 @@ public final class Libraries {
         batch.rows().delete(Family.SYSTEM, key(name));
     }
 
+    /** Returns whether any library is stored. */
+    public static boolean exist(RowView view) {
+        try (RowCursor cursor = view.cursor(Family.SYSTEM, FROM, TO, ReadOptions.DISK)) {
+            cursor.seekToFirst();
+            return cursor.valid();
+        }
+    }
+
     /** Sends all stored libraries to the sink. */
     public static void drain(RowView view, EntrySink sink) throws IOException {
         List<FunctionLibrary> all;

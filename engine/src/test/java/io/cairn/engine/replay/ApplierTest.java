@@ -28,6 +28,7 @@ import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -461,6 +462,9 @@ class ApplierTest {
             assertEquals(id, engine.identity().previousId());
             assertEquals(SET_A.length(), engine.identity().previousEnd());
             assertEquals(SET_A.length(), engine.offset());
+            String rest = command("XADD", "s", "1") + command("SET", "c", "3");
+            String saved = (SET_A.length() + 1) + "-" + (SET_A.length() + rest.length()) + "-" + id + ".resp";
+            assertEquals(command("SELECT", "0") + rest, Files.readString(directory.resolve("data/cut-off/" + saved)));
             write(engine, "SET", "own", "1");
             assertEquals(command("SELECT", "0") + command("SET", "own", "1"), log(engine, SET_A.length()));
         }

@@ -101,7 +101,7 @@ public final class ReplicaLink {
         this.clock = context.clock();
         this.backoff = new Backoff(context.random());
         this.backpressure = new Backpressure(engine, settings);
-        this.space = new SnapshotSpace(context);
+        this.space = new SnapshotSpace(context.engine());
         this.historyChanged = historyChanged;
         this.resync = new ResyncPolicy(forceFullResync);
         this.statistics = new LinkStatistics(clock.monotonicMillis());

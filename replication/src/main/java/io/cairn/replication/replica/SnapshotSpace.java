@@ -1,5 +1,7 @@
 package io.cairn.replication.replica;
 
+import io.cairn.engine.Engine;
+import io.cairn.engine.maintenance.ReplacedData;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import java.io.IOException;
@@ -8,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks for free disk space before and during a snapshot transfer, since the snapshot is stored next to the live
- * keyspace.
+ * keyspace. Replaced data is removed if that makes enough space.
  *
  * <p>If space is insufficient, the link does not retry until there is enough, because every attempt costs the primary a
  * snapshot. It does retry every ten minutes, in case the primary's data has shrunk.
@@ -20,13 +22,13 @@ final class SnapshotSpace {
     private static final long RETRY_MILLIS = 600_000;
     private static final long MIN_STEP_BYTES = 64L << 20;
 
-    private final LinkContext context;
+    private final Engine engine;
     private long initialSpareBytes;
     private long retryAtMillis;
     private volatile long neededBytes;
 
-    SnapshotSpace(LinkContext context) {
-        this.context = context;
+    SnapshotSpace(Engine engine) {
+        this.engine = engine;
     }
 
     /**
@@ -37,7 +39,18 @@ final class SnapshotSpace {
     }
 
     private long spareBytes() {
-        return context.engine().janitor().spareBytes();
+        return engine.janitor().spareBytes();
+    }
+
+    /** Returns the spare space, after removing replaced data if that raises it above {@code wantedBytes}. */
+    private long spareBytesFor(long wantedBytes) {
+        ReplacedData replaced = engine.janitor().replacedData();
+        long spare = spareBytes();
+        if (spare > wantedBytes || spare + replaced.bytes() <= wantedBytes) {
+            return spare;
+        }
+        replaced.free(wantedBytes - spare + 1);
+        return spareBytes();
     }
 
     /**
@@ -46,7 +59,7 @@ final class SnapshotSpace {
      * @param lengthBytes the snapshot's length, or 0 if unknown
      */
     void require(long lengthBytes) throws IOException {
-        initialSpareBytes = spareBytes();
+        initialSpareBytes = spareBytesFor(lengthBytes);
         if (initialSpareBytes <= lengthBytes) {
             refuse(initialSpareBytes, Math.max(1, lengthBytes));
         }
@@ -59,7 +72,7 @@ final class SnapshotSpace {
 
     /** Throws if the transfer has used up the space. The next attempt then requires more than this one started with. */
     void requireRest() throws IOException {
-        long spare = spareBytes();
+        long spare = spareBytesFor(0);
         if (spare <= 0) {
             refuse(spare, nextRequiredBytes());
         }
@@ -86,7 +99,7 @@ final class SnapshotSpace {
 
     private void await(long spare, long needed) {
         neededBytes = needed;
-        retryAtMillis = context.clock().monotonicMillis() + RETRY_MILLIS;
+        retryAtMillis = engine.clock().monotonicMillis() + RETRY_MILLIS;
         LOG.error(
                 "not enough disk space for the primary's snapshot; keeping the old data and retrying when space is"
                         + " available spare_bytes={} needed_bytes={}",
@@ -101,12 +114,12 @@ final class SnapshotSpace {
         }
         long spare;
         try {
-            spare = spareBytes();
+            spare = spareBytesFor(neededBytes);
         } catch (StorageException e) {
             LOG.warn("cannot determine the free disk space; requesting a snapshot anyway", e);
             spare = Long.MAX_VALUE;
         }
-        if (spare <= neededBytes && context.clock().monotonicMillis() < retryAtMillis) {
+        if (spare <= neededBytes && engine.clock().monotonicMillis() < retryAtMillis) {
             return false;
         }
         LOG.info(

@@ -136,7 +136,8 @@ final class ServerSection {
             fields.add("writes_refused", error == null ? "" : error)
                     .add("writes_refused_reason", refusal == null ? error == null ? "" : "other" : refusal.code())
                     .add("disk_free_bytes", engine.janitor().usableBytes())
-                    .add("disk_least_bytes", engine.janitor().minFreeBytes());
+                    .add("disk_least_bytes", engine.janitor().minFreeBytes())
+                    .add("replaced_data_bytes", engine.janitor().replacedData().bytes());
             Scrubber.Status scrub = engine.janitor().scrubber().status();
             fields.add("corrupt_files", scrub.corruptFiles())
                     .add("corrupt_wal_segments", scrub.corruptSegments())

@@ -151,6 +151,10 @@ public final class Directives {
             .directive(Kind.MEMORY, "min-free-disk-bytes", "268435456")
             .doc(
                     "Writes other than deletions are refused while the disk of the data directory has less free space than this.");
+    public static final Directive REPLACED_RETENTION = WAL_AND_DURABILITY
+            .directive(Kind.INTEGER, "replaced-data-retention-seconds", "604800")
+            .range(0, Integer.MAX_VALUE)
+            .doc("Age at which the data in replaced/ and cut-off/ is removed; 0 for no age limit.");
     public static final Directive SCRUB_PERIOD = WAL_AND_DURABILITY
             .directive(Kind.INTEGER, "scrub-period-seconds", "604800")
             .range(0, Integer.MAX_VALUE)

@@ -226,6 +226,11 @@ public final class EngineSettings {
                                     TimeUnit.SECONDS.toMillis(number(Directives.SCRUB_PERIOD)),
                                     number(Directives.SCRUB_RATE))));
         }
+        configuration.follow(
+                Directives.REPLACED_RETENTION,
+                value -> engine.janitor()
+                        .replacedData()
+                        .retentionMillis(TimeUnit.SECONDS.toMillis(Long.parseLong(value))));
         configuration.follow(Directives.MIN_FREE, value -> engine.janitor().minFreeBytes(Long.parseLong(value)));
     }
 

@@ -1,0 +1,223 @@
+package io.cairn.engine;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.directory.Staging;
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.engine.maintenance.ReplacedData;
+import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalOptions;
+import io.cairn.wal.simulation.TestClock;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Checks which data survives a full resync, and when it is removed. */
+class ReplacedDataTest {
+    private static final long NOW = 1_700_000_000_000L;
+    private static final String OTHER = "b".repeat(40);
+
+    @TempDir
+    Path path;
+
+    private final SimpleCommands commands = new SimpleCommands();
+    private StepObserver observer = StepObserver.NONE;
+
+    private Path data() {
+        return path.resolve("data");
+    }
+
+    private Engine open(Path directory, boolean memory) throws IOException {
+        EngineOptions options = new EngineOptions(
+                directory,
+                memory,
+                true,
+                16,
+                WalOptions.defaults(),
+                RocksOptions.small(),
+                1 << 20,
+                0,
+                TestClock.stopped(NOW),
+                EngineOptions::randomId,
+                Limits.DEFAULT);
+        return Engine.open(options, commands, SnapshotSource.NONE, step -> observer.at(step));
+    }
+
+    /** Opens a replica that has two keys and has been in a quorum group. */
+    private Engine member(boolean memory) throws IOException {
+        Engine engine = open(data(), memory);
+        CommandBatch batch = new CommandBatch(engine.context(), true);
+        commands.run(batch, NOW, 0, "SET", "a", "1");
+        commands.run(batch, NOW, 0, "SET", "b", "2");
+        batch.commit();
+        engine.follow();
+        Files.createFile(data().resolve("quorum"));
+        return engine;
+    }
+
+    private static Staging snapshot(Engine engine, String id, long offset, int keys) throws IOException {
+        Staging staging = engine.stage(id, offset);
+        for (int i = 0; i < keys; i++) {
+            staging.sink().string(0, ("new" + i).getBytes(US_ASCII), -1, "v".getBytes(US_ASCII));
+        }
+        return staging;
+    }
+
+    private static void resync(Engine engine, LogIdentity primary, long offset, int keys) throws IOException {
+        assertTrue(engine.install(snapshot(engine, primary.id(), offset, keys), primary, () -> true));
+    }
+
+    private static List<Path> replaced(Path directory) throws IOException {
+        if (!Files.exists(directory.resolve("replaced"))) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(directory.resolve("replaced"))) {
+            return files.sorted().toList();
+        }
+    }
+
+    private long keys(Path directory, boolean memory) throws IOException {
+        try (Engine engine = open(directory, memory)) {
+            return engine.keyspace().state().allKeys();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void oldDataIsCurrentOrKeptAfterACrashAtAnyStep(boolean memory) throws IOException {
+        Map<Step, Path> crashes = new EnumMap<>(Step.class);
+        try (Engine engine = member(memory)) {
+            Staging staging = snapshot(engine, OTHER, 5000, 1);
+            observer = step -> {
+                if (List.of(Step.BEFORE_CURRENT, Step.AFTER_CURRENT, Step.BEFORE_DELETE)
+                        .contains(step)) {
+                    try {
+                        crashes.put(step, path.resolve(step.name()));
+                        LiveCopy.take(data(), path.resolve(step.name()));
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                }
+            };
+            assertTrue(engine.install(staging, LogIdentity.of(OTHER), () -> true));
+            observer = StepObserver.NONE;
+            assertTrue(Files.isDirectory(data().resolve("replaced/20231114T221320Z-gen-000001/gen-000001")));
+        }
+        assertEquals(2, keys(crashes.get(Step.BEFORE_CURRENT), memory));
+        assertEquals(List.of(), replaced(crashes.get(Step.BEFORE_CURRENT)));
+        for (Path directory : List.of(crashes.get(Step.AFTER_CURRENT), crashes.get(Step.BEFORE_DELETE), data())) {
+            assertEquals(1, keys(directory, memory), directory.toString());
+            assertEquals(1, replaced(directory).size(), directory.toString());
+            assertEquals(2, keys(replaced(directory).get(0), memory), directory.toString());
+        }
+    }
+
+    @Test
+    void keepsOnlyDataOfAQuorumMemberThatTheSnapshotMayLack() throws IOException {
+        try (Engine engine = member(true)) {
+            resync(engine, engine.identity().continuedAs(OTHER, engine.offset()), 5000, 1);
+            assertEquals(List.of(), replaced(data()), "the snapshot continues the data");
+
+            AtomicInteger questions = new AtomicInteger();
+            assertFalse(engine.install(
+                    snapshot(engine, "c".repeat(40), 1, 1), null, () -> questions.incrementAndGet() == 1));
+            assertEquals(List.of(), replaced(data()), "the resync was cancelled at the last moment");
+
+            resync(engine, engine.identity(), 4000, 0);
+            assertEquals(1, replaced(data()).size(), "the snapshot is an earlier state of the same history");
+
+            resync(engine, LogIdentity.of("d".repeat(40)), 6000, 1);
+            assertEquals(1, replaced(data()).size(), "the data was empty");
+
+            Files.delete(data().resolve("quorum"));
+            resync(engine, LogIdentity.of("e".repeat(40)), 7000, 1);
+            assertEquals(1, replaced(data()).size(), "the node replicates asynchronously");
+
+            engine.context().committed().require(1);
+            resync(engine, engine.identity().continuedAs("f".repeat(40), 6999), 8000, 1);
+            assertEquals(2, replaced(data()).size(), "the histories diverge before the end of the data");
+        }
+    }
+
+    @Test
+    void removesTheOldestDataAfterTheRetentionOrForSpace() throws IOException {
+        try (Engine engine = member(true)) {
+            resync(engine, engine.identity().continuedAs(OTHER, 0), 5000, 1);
+            resync(engine, LogIdentity.of("c".repeat(40)), 5000, 1);
+            resync(engine, LogIdentity.of("d".repeat(40)), 5000, 1);
+            List<Path> kept = replaced(data());
+            Path cutOff;
+            try (Stream<Path> files = Files.list(data().resolve("cut-off"))) {
+                cutOff = files.findFirst().orElseThrow();
+            }
+            Path foreign = Files.writeString(data().resolve("cut-off/notes.txt"), "an operator's file");
+            List<Path> oldestFirst = List.of(foreign, kept.get(0), cutOff, kept.get(1), kept.get(2));
+            for (int i = 0; i < oldestFirst.size(); i++) {
+                Files.setLastModifiedTime(oldestFirst.get(i), FileTime.fromMillis(NOW - 5000 + 1000L * i));
+            }
+            ReplacedData retention = engine.janitor().replacedData();
+            engine.janitor().tick();
+            assertEquals(bytes(data().resolve("replaced")) + Files.size(cutOff), retention.bytes());
+
+            retention.retentionMillis(3500);
+            engine.janitor().tick();
+            assertEquals(oldestFirst.subList(3, 5), replaced(data()));
+            assertTrue(Files.exists(cutOff));
+
+            retention.free(1);
+            assertFalse(Files.exists(cutOff));
+            assertEquals(oldestFirst.subList(3, 5), replaced(data()));
+
+            try (Engine inspecting = open(kept.get(1), true)) {
+                engine.janitor().minFreeBytes(Long.MAX_VALUE / 4);
+                engine.janitor().tick();
+                assertEquals(List.of(inspecting.options().directory()), replaced(data()), "a directory in use stays");
+            }
+            engine.janitor().tick();
+            assertEquals(List.of(), replaced(data()));
+            assertEquals(0, retention.bytes());
+            assertTrue(Files.exists(foreign));
+        }
+    }
+
+    @Test
+    void noticesThatAnOperatorHasRemovedData() throws IOException {
+        try (Engine engine = member(true)) {
+            resync(engine, LogIdentity.of(OTHER), 5000, 1);
+            engine.janitor().tick();
+            assertTrue(engine.janitor().replacedData().bytes() > 0);
+            DataDirectory.delete(data().resolve("replaced"));
+            engine.janitor().tick();
+            assertEquals(0, engine.janitor().replacedData().bytes());
+        }
+    }
+
+    private static long bytes(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            return files.filter(Files::isRegularFile)
+                    .mapToLong(file -> file.toFile().length())
+                    .sum();
+        }
+    }
+}
