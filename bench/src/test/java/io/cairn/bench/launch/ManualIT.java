@@ -215,13 +215,13 @@ class ManualIT {
         examples.before("claim -p", () -> Files.move(directory.resolve("backup/cairn"), directory.resolve("gone")));
         examples.before("cairn backup follow", () -> {
             assertEquals("\"boots\"\n", examples.run("redis-cli get cart:7"));
+            examples.run("cairn backup flush");
             examples.run(REDIS + " --requirepass secret");
         });
         examples.before("flush --socket", () -> awaitBaseBackup("redis-cli -s /backup/redis.replica/cairn.sock"));
         try (S3Server s3 = new S3Server(directory.resolve("s3"))) {
             prepareLostMachine(s3);
             examples.runPage("docs/backup.md");
-            examples.run("cairn backup flush");
         }
     }
 
