@@ -1,8 +1,10 @@
 package io.cairn.server.differential;
 
+import io.cairn.server.command.Numbers;
 import io.cairn.snapshot.rdb.Crc64;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Locale;
 import java.util.Random;
 
 /**
@@ -184,6 +186,12 @@ final class KeyGenerator implements CommandGenerator {
         if (Draw.oneIn(random, 6)) {
             restore.word(Draw.oneIn(random, 2) ? "idletime" : "freq").arg(Draw.index(random));
         }
-        return restore.build();
+        byte[][] args = restore.build();
+        // Cairn refuses a relative TTL that overflows, whereas Redis deletes the key.
+        boolean isAbsolute = Answers.text(args).toLowerCase(Locale.ROOT).contains("\"absttl\"");
+        if (!isAbsolute && Numbers.parseLongOr(args[2], 0) > Long.MAX_VALUE / 2) {
+            args[2] = Draw.bytes("100000000");
+        }
+        return args;
     }
 }

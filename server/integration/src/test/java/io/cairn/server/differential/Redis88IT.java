@@ -169,6 +169,20 @@ final class Redis88IT {
     }
 
     @Test
+    void restoresNackedEntriesOfAGroupThatIsTooLargeToBuffer() {
+        peer.call(
+                "EVAL",
+                "for i = 1, 33000 do redis.call('xadd', 'jobs', i .. '-1', 'a', 'b') end"
+                        + " redis.call('xgroup', 'create', 'jobs', 'g', 0)"
+                        + " redis.call('xreadgroup', 'group', 'g', 'first', 'streams', 'jobs', '>')",
+                "0");
+        run(peer, "XNACK jobs g FAIL IDS 2 32999-1 5-1");
+        assertEquals("+OK", copy(peer, cairn, "jobs"));
+        run(cairn, "XNACK jobs g FAIL IDS 1 1-1");
+        assertEquals(List.of("$32999-1", "$5-1", "$1-1"), claimedIds(cairn));
+    }
+
+    @Test
     void restoresLibraries() {
         peer.call("FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('one', function() return 1 end)");
         byte[] payload = Draw.bytes(run(peer, "FUNCTION DUMP").toString().substring(1));
@@ -309,5 +323,13 @@ final class Redis88IT {
         run(cairn, "HPEXPIREAT h 4000000000000 FIELDS 1 f111"); // Redis would move the field to the front
         assertEquals("+OK", copy(cairn, cairn, "h"));
         assertEquals(run(peer, "HKEYS h"), run(cairn, "HKEYS h"));
+
+        // A long value drops the order, and leaves the hash as earlier releases stored it.
+        run(cairn, "CONFIG SET hash-max-listpack-value 4096");
+        for (Subject subject : List.of(peer, cairn)) {
+            run(subject, "HSET h f0 " + "v".repeat(2000), "HSET h new v", "HDEL h f37");
+        }
+        run(cairn, "CONFIG SET hash-max-listpack-value 64");
+        assertEquals(Answers.sortedPairs(run(peer, "HGETALL h")), Answers.sortedPairs(run(cairn, "HGETALL h")));
     }
 }
