@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class CacheMemoryTest {
@@ -56,6 +57,7 @@ class CacheMemoryTest {
 
     /** A reader may be about to copy a row whose segment another cache is given. */
     @Test
+    @Tag("slow")
     void neverShowsAReaderWhatAnotherCacheHasWritten() throws InterruptedException {
         fillMetas(0);
         AtomicBoolean done = new AtomicBoolean();

@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the range cache with a sorted map in place of RocksDB. */
@@ -112,6 +113,7 @@ class RangeCacheTest {
     }
 
     @Test
+    @Tag("slow")
     void keepsWithinItsMemoryAndTheRestStaysReadable() {
         cache = new RangeCache(64 << 10);
         for (int i = 0; i < 20_000; i++) {
