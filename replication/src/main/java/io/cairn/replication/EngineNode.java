@@ -52,7 +52,7 @@ public final class EngineNode implements LocalNode {
         if (wal == null || file == null) {
             return state;
         }
-        state = file.state();
+        state = file.state().shard() == null ? file.state().withShard(shard()) : file.state();
         Membership membership = state.membership();
         if (!file.isCopy(directory)) {
             id = file.node(); // a copy gets a new ID, so that it cannot answer for the original in an election
@@ -83,8 +83,33 @@ public final class EngineNode implements LocalNode {
 
     @Override
     public String id() {
-        String inCluster = settings.get().clusterNodeId();
-        return inCluster == null ? id : inCluster;
+        QuorumSettings.InCluster cluster = settings.get().cluster();
+        return cluster == null ? id : cluster.nodeId();
+    }
+
+    @Override
+    public boolean rename() {
+        if (settings.get().cluster() != null) {
+            return false;
+        }
+        id = newId();
+        return true;
+    }
+
+    @Override
+    public String newId() {
+        return engine.options().newId().get();
+    }
+
+    @Override
+    public @Nullable String shard() {
+        QuorumSettings.InCluster cluster = settings.get().cluster();
+        return cluster == null ? null : cluster.shardId();
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return engine.keyspace().state().allKeys() == 0;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.cairn.replication;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.quorum.Address;
@@ -29,8 +30,18 @@ record LeaderHost(
     }
 
     @Override
-    public String newId() {
-        return engine.options().newId().get();
+    public boolean isUnassigned() {
+        QuorumSettings.InCluster cluster = settings.get().cluster();
+        AppliedState state = engine.keyspace().state();
+        return cluster != null
+                && !cluster.hasSlots()
+                && state.allKeys() == 0
+                && state.imports().isEmpty();
+    }
+
+    @Override
+    public void required(int acks) {
+        offset().require(acks);
     }
 
     @Override

@@ -10,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Instant;
 import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -111,9 +113,19 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
         DataDirectory.syncDirectory(directory);
     }
 
-    /** Whether the marker is unchanged, which rules out that the directory was restored in place. */
+    /**
+     * Whether the marker is the file that the stamp was taken from. A restore creates it again, possibly with the same
+     * inode number, whereas chmod and chown do not.
+     */
     boolean isOriginal(Path directory) throws IOException {
-        return Files.exists(directory.resolve(MARKER)) && stamp.equals(stampOf(directory));
+        Path marker = directory.resolve(MARKER);
+        if (!Files.exists(marker) || isCopy(directory)) {
+            return false;
+        }
+        Instant created = Files.readAttributes(marker, BasicFileAttributes.class)
+                .creationTime()
+                .toInstant();
+        return !created.isAfter(Instant.parse(stamp.substring(stamp.indexOf('@') + 1)));
     }
 
     /** Whether the marker is another file than it was, so that the original directory may still be in use. */

@@ -8,13 +8,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  *
- * @param clusterNodeId this node's ID in a cluster, or null
+ * @param cluster this node's place in a cluster, or null
  * @param eligibility whether the configuration allows this node to be promoted
  * @param silenceMillis the time after which a replica that sends nothing no longer makes the primary accept writes
- * @param absenceMillis the time after which an absent replica leaves the membership, outside a cluster
+ * @param absenceMillis the time after which an absent replica leaves the membership
  */
 public record QuorumSettings(
-        @Nullable String clusterNodeId, Eligibility eligibility, long silenceMillis, long absenceMillis) {
+        @Nullable InCluster cluster, Eligibility eligibility, long silenceMillis, long absenceMillis) {
+    /**
+     * A node's place in a cluster.
+     *
+     * <p><i>Immutable.</i>
+     */
+    public record InCluster(String nodeId, String shardId, boolean hasSlots) {}
+
     /** The defaults outside a cluster. */
     public static final QuorumSettings DEFAULTS = new QuorumSettings(null, Eligibility.ELIGIBLE, 10_000, 60_000);
 }

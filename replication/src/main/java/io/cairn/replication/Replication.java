@@ -80,6 +80,14 @@ public final class Replication {
     public void open() throws IOException {
         voter.restore(node.load());
         node.refresh();
+        if (!engine.isReplica()) {
+            leader.inherit();
+        }
+    }
+
+    /** Whether this replica must not be promoted, because it may lack committed writes. */
+    public boolean mayLackCommittedWrites() {
+        return voter.mayLackCommittedWrites(engine.context().committed().required(), !isLinkDown());
     }
 
     /** This node's promises in the failover protocol. They are unknown before {@link #open}. */
@@ -109,7 +117,7 @@ public final class Replication {
         }
         ReplicaLink current = link;
         boolean isUp = current != null && current.state() == LinkState.CONNECTED;
-        return new Greeting(isUp ? Greeting.Role.REPLICA : Greeting.Role.DISCONNECTED, voter.report());
+        return voter.greeting(isUp ? Greeting.Role.REPLICA : Greeting.Role.DISCONNECTED);
     }
 
     /** The replicas of this node. */
@@ -203,9 +211,9 @@ public final class Replication {
         promote(() -> leader.start(epoch, reports));
     }
 
-    /** Promotes this node without an election, which can lose acknowledged writes. */
-    public void promoteByForce() {
-        promote(leader::startByForce);
+    /** Promotes this node without an election, which loses the writes that none of the reporting nodes has. */
+    public void promoteByForce(Collection<Report> reports) {
+        promote(() -> leader.startByForce(reports));
     }
 
     /**
@@ -217,6 +225,20 @@ public final class Replication {
             leader.stop();
             stopLink();
             voter.leaveGroup();
+        });
+    }
+
+    /** Implements QUORUM LEAVE: leaves the group, and starts again in the same role. */
+    public void leaveGroupAndResume() {
+        engine.context().exclusively(() -> {
+            ReplicaLink current = link;
+            leaveGroup();
+            feeds.dropAll("this node has left its group");
+            if (current == null) {
+                promote();
+            } else {
+                resume(current.host(), current.port());
+            }
         });
     }
 

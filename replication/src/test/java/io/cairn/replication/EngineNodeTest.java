@@ -16,6 +16,7 @@ import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
@@ -96,6 +97,16 @@ class EngineNodeTest {
         node.close();
         Files.delete(directory.resolve("quorum.id"));
         assertTrue(restart("first").mayHaveLostTail());
+    }
+
+    @Test
+    void keepsTheTailWhenPermissionsChange() throws IOException {
+        node.close();
+        String stamp = QuorumFile.stampOf(directory);
+        while (stamp.equals(QuorumFile.stampOf(directory))) { // until the change time differs
+            Files.setPosixFilePermissions(directory.resolve("quorum.id"), PosixFilePermissions.fromString("rw-rw----"));
+        }
+        assertEquals(STATE, restart("second"));
     }
 
     @Test

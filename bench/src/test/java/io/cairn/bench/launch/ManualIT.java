@@ -34,8 +34,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * themselves. A test adds only what the text around them assumes, such as a running Redis server.
  */
 class ManualIT {
-    private static final Set<String> WITH_OWN_TEST =
-            Set.of("backup.md", "cluster.md", "install.md", "migration.md", "monitoring.md", "security.md");
+    private static final Set<String> WITH_OWN_TEST = Set.of(
+            "backup.md", "cluster.md", "failover.md", "install.md", "migration.md", "monitoring.md", "security.md");
     private static final Set<String> WITH_DIAGRAMS_ONLY = Set.of("architecture.md", "formats.md", "internals.md");
     private static final String REDIS = "redis-server --dir /var/lib/redis";
 
@@ -92,6 +92,26 @@ class ManualIT {
 
     private void awaitOnlineReplica(int port) throws IOException {
         awaitText("state=online", () -> examples.run("redis-cli -p " + port + " info replication"));
+    }
+
+    /** The primary of a group of three loses its volume while one replica is down. */
+    @Test
+    void failover() throws IOException {
+        examples.run("cairn server --port 6379 --dir /var/tmp/lost --min-replicas-to-ack 1");
+        for (int port = 6380; port <= 6381; port++) {
+            examples.run("cairn server --port " + port + " --dir /var/tmp/" + port
+                    + " --min-replicas-to-ack 1 --replicaof 127.0.0.1 6379");
+        }
+        awaitText("quorum_members:3", () -> examples.run("redis-cli -p 6380 info replication"));
+        examples.stop(6381);
+        assertEquals("OK\n", examples.run("redis-cli -p 6379 set trail:1 north"));
+        examples.run("kill -9 %1");
+        examples.before(
+                "info replication",
+                () -> awaitText("quorum_state:electing", () -> examples.run("redis-cli -p 6379 info")));
+        examples.runPage("docs/failover.md");
+        awaitText("quorum_state:ok", () -> examples.run("redis-cli -p 6379 info"));
+        assertEquals("\"north\"\n", examples.run("redis-cli -p 6379 get trail:1"));
     }
 
     @Test

@@ -159,6 +159,11 @@ public final class CommittedOffset {
         everything = latest;
     }
 
+    /** Returns whether every read has to wait. */
+    public boolean holdsAllReads() {
+        return isPending(everything);
+    }
+
     /** Returns whether this node is a primary whose writes wait for replicas. */
     public boolean isActive() {
         return active;

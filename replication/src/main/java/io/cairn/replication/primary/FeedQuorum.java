@@ -3,6 +3,7 @@ package io.cairn.replication.primary;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Follower;
+import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.Report;
 import io.cairn.wal.Wal;
@@ -28,9 +29,9 @@ public final class FeedQuorum {
     private long duePosition = -1; // where it is to be sent, or -1 if it has been
     private boolean isCaughtUp;
 
-    FeedQuorum(Leader leader, Report report, PeerChannel peer, Wal wal) {
+    FeedQuorum(Leader leader, Greeting greeting, PeerChannel peer, Wal wal) {
         this.leader = leader;
-        this.follower = leader.attach(report);
+        this.follower = leader.attach(greeting);
         this.peer = peer;
         this.wal = wal;
     }

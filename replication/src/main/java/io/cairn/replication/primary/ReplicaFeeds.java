@@ -234,7 +234,7 @@ public final class ReplicaFeeds {
         }
         Leader.Phase phase = primary.phase();
         if (phase == Leader.Phase.LEADING) {
-            feed.quorum(new FeedQuorum(primary, greeting.report(), feed.peer(), wal));
+            feed.quorum(new FeedQuorum(primary, greeting, feed.peer(), wal));
         }
         return phase == Leader.Phase.LEADING || phase == Leader.Phase.STOPPED;
     }

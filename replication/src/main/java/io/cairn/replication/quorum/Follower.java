@@ -8,13 +8,17 @@ package io.cairn.replication.quorum;
  * <p><i>Guarded by the leader's monitor.</i>
  */
 public final class Follower {
+    private final String run;
+    private final long attachedMillis;
     private volatile Report report;
     private volatile long logged = -1;
     private volatile long heardMillis;
     private boolean isCaughtUp;
 
-    Follower(Report report, long nowMillis) {
-        this.report = report;
+    Follower(Greeting greeting, long nowMillis) {
+        this.run = greeting.run();
+        this.attachedMillis = nowMillis;
+        this.report = greeting.report();
         this.heardMillis = nowMillis;
     }
 
@@ -35,6 +39,19 @@ public final class Follower {
 
     String node() {
         return report.node();
+    }
+
+    String run() {
+        return run;
+    }
+
+    long attachedMillis() {
+        return attachedMillis;
+    }
+
+    /** Whether the connections come from two processes with the same node ID. */
+    boolean isRivalOf(Follower other) {
+        return node().equals(other.node()) && !run.equals(other.run);
     }
 
     void report(Report next) {

@@ -1,29 +1,74 @@
 package io.cairn.replication.quorum;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The connected replicas of a primary, and the commit rule. Connections with the same node ID count once.
+ * The connected replicas of a primary, and the commit rule.
+ *
+ * <p>Connections with the same node ID count once. If they come from different processes, the later one is either a
+ * restart or a copy of the node. It is held back until the earlier connection ends or falls silent, and is known to be
+ * a copy as soon as the earlier process shows that it is still running.
  *
  * <p><i>Guarded by the leader's monitor.</i>
  */
 final class Followers {
+    /** Longer than the last messages of a process can be in transit after its successor has connected. */
+    private static final long IN_TRANSIT_MILLIS = 1000;
+
     private final List<Follower> all = new ArrayList<>();
+    private final List<Follower> heldBack = new ArrayList<>();
+    private final Set<String> copies = new HashSet<>(); // by node ID and run ID
 
     void add(Follower follower) {
-        all.add(follower);
+        (isCopy(follower.node(), follower.run()) || all.stream().anyMatch(follower::isRivalOf) ? heldBack : all)
+                .add(follower);
     }
 
     void remove(Follower follower) {
         all.remove(follower);
+        heldBack.remove(follower);
     }
 
     void clear() {
         all.clear();
+        heldBack.clear();
+    }
+
+    /** Whether the process is known to be a copy of a member. */
+    boolean isCopy(String node, String run) {
+        return copies.contains(node + " " + run);
+    }
+
+    /** Decides about the connections that are held back, and returns the node IDs of the copies among them. */
+    Set<String> resolveRivals(Predicate<Follower> isSilent) {
+        Set<String> copied = new TreeSet<>();
+        for (Follower waiting : List.copyOf(heldBack)) {
+            List<Follower> rivals = all.stream().filter(waiting::isRivalOf).toList();
+            if (isCopy(waiting.node(), waiting.run())
+                    || rivals.stream().anyMatch(rival -> ranTogether(rival, waiting))) {
+                copies.add(waiting.node() + " " + waiting.run());
+                copied.add(waiting.node());
+                heldBack.remove(waiting);
+            } else if (!isSilent.test(waiting) && rivals.stream().allMatch(isSilent)) {
+                all.removeAll(rivals);
+                heldBack.addAll(rivals);
+                heldBack.remove(waiting);
+                all.add(waiting);
+            }
+        }
+        return copied;
+    }
+
+    /** A process of an earlier release cannot be told that it is a copy, so it just stays held back. */
+    private static boolean ranTogether(Follower holder, Follower waiting) {
+        long bothAttachedMillis = Math.max(holder.attachedMillis(), waiting.attachedMillis());
+        return !waiting.run().isEmpty()
+                && Math.min(holder.heardMillis(), waiting.heardMillis()) > bothAttachedMillis + IN_TRANSIT_MILLIS;
     }
 
     /** The IDs of the replicas that satisfy a condition. */
@@ -37,10 +82,11 @@ final class Followers {
         return nodes;
     }
 
-    /** Whether a later connection has the same node ID. An earlier one is usually about to time out. */
+    /** Whether another connection counts for the node instead of this one. */
     boolean isSuperseded(Follower follower) {
-        return all.subList(all.indexOf(follower) + 1, all.size()).stream()
-                .anyMatch(other -> other.node().equals(follower.node()));
+        return !all.contains(follower)
+                || all.subList(all.indexOf(follower) + 1, all.size()).stream()
+                        .anyMatch(other -> other.node().equals(follower.node()));
     }
 
     /**

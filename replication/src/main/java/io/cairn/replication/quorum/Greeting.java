@@ -4,13 +4,15 @@ package io.cairn.replication.quorum;
  * A node's role and report. Both sides send one in the replication handshake.
  *
  * <p><i>Immutable.</i>
+ *
+ * @param run identifies the sender's process, and so tells two copies of a node apart; empty from earlier releases
  */
-public record Greeting(Role role, Report report) {
+public record Greeting(Role role, Report report, String run) {
     /** What the sender is to the receiver. */
     public enum Role {
-        /** A replica that connects to the address that it last followed. */
+        /** A replica that has seen that the receiver is in no group, but shares its replication history. */
         RETURNING,
-        /** A replica that has been told to follow a new address. */
+        /** Any other replica. */
         REDIRECTED,
         /** A candidate that asks for the end of the receiver's WAL. */
         FETCHING,
@@ -22,17 +24,22 @@ public record Greeting(Role role, Report report) {
         /** Reply of a replica whose link is up. */
         REPLICA,
         /** Reply of a replica whose link is down. */
-        DISCONNECTED
+        DISCONNECTED,
+        /** Reply of a primary that knows another process with the receiver's node ID. */
+        DUPLICATE
     }
 
-    /** Returns the role and the report as one line of ASCII words. */
+    /** Returns the fields as one line of ASCII words. */
     public String encode() {
-        return Words.code(role) + " " + report.encode();
+        return Words.code(role) + " " + report.encode() + (run.isEmpty() ? "" : " " + run);
     }
 
     /** Parses the result of {@link #encode}, or throws an {@link IllegalArgumentException}. */
     public static Greeting parse(String text) {
-        String role = Words.split(text, " ", 2)[0];
-        return new Greeting(Words.constant(Role.class, role), Report.parse(text.substring(role.length() + 1)));
+        String[] words = Words.split(text, " ", 1 + Report.WORDS);
+        return new Greeting(
+                Words.constant(Role.class, words[0]),
+                Report.parse(text.substring(words[0].length() + 1)),
+                words.length > 1 + Report.WORDS ? Words.id(words[1 + Report.WORDS]) : "");
     }
 }

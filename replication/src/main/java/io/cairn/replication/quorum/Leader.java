@@ -1,9 +1,12 @@
 package io.cairn.replication.quorum;
 
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -20,12 +23,16 @@ import org.slf4j.LoggerFactory;
  *   STOPPED   {@link #start}: N is 0, the node is in no group, or it
  *             still holds its epoch and has its whole WAL            LEADING
  *   STOPPED   {@link #start} otherwise                               ELECTING
- *   ELECTING  the election is won, or N is lowered                   LEADING
+ *   ELECTING  the election is won, or {@link #force} overrides it    LEADING
  *   ELECTING  a member is ahead                                      FETCHING
  *   FETCHING  {@link #fetched}                                       ELECTING
  *   LEADING   a later epoch was promised, or the WAL proves short    ELECTING
+ *   LEADING   in no group, and a member of its former group greets   ELECTING
  *   any       {@link #stop}                                          STOPPED
  * </pre>
+ *
+ * <p>A primary that starts in no group with N above 0 may have lost its data directory. It serves nothing until it
+ * either finds its former group, or founds one with a replica that is in no group either.
  *
  * <p>Methods may block while the node's state is stored, which happens only if the epoch or the membership changes.
  *
@@ -45,14 +52,17 @@ public final class Leader {
         /** The monotonic time. */
         long millis();
 
-        /** Returns a random ID. */
-        String newId();
+        /** Whether this is a cluster node that has no slots and no keys, and receives none. */
+        boolean isUnassigned();
 
         /** The time after which a replica that sends nothing is considered absent. */
         long silenceMillis();
 
-        /** The time after which an absent member is removed, outside a cluster. */
+        /** The time after which an absent member is removed. */
         long absenceMillis();
+
+        /** Reports the N that is in effect. */
+        void required(int acks);
 
         /** The WAL is committed up to an offset. */
         void committed(long offset);
@@ -78,27 +88,35 @@ public final class Leader {
      *
      * @param isAvailable whether enough replicas are present to commit a new write
      * @param awaited the members that an election, a commit or a change of the membership is waiting for
+     * @param missedInFailover the absent members, if the others could not elect a successor without them
      */
-    public record Status(Phase phase, boolean isAvailable, Set<String> awaited) {}
+    public record Status(Phase phase, boolean isAvailable, Set<String> awaited, Set<String> missedInFailover) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(Leader.class);
 
     /** How long a primary lets another candidate proceed before it takes a later epoch. */
     private static final long OUTBID_MILLIS = 1000;
 
+    /** How long an override waits for a node that is known to be ahead, but is not connected. */
+    private static final long DONOR_MILLIS = 5000;
+
     private final Voter voter;
     private final Host host;
     private final Followers followers = new Followers();
     private final Reconfiguration reconfiguration = new Reconfiguration(followers);
     private final Set<String> greeted = new HashSet<>(); // the nodes heard from before the first commit
-    private final Set<String> outbidders = new HashSet<>();
+    private final Map<String, Report> outbidders = new HashMap<>();
 
-    private volatile Status status = new Status(Phase.STOPPED, false, Set.of());
+    private volatile Status status = new Status(Phase.STOPPED, false, Set.of(), Set.of());
     private volatile @Nullable Report announcement;
     private volatile boolean hasCompleteWal;
     private Phase phase = Phase.STOPPED;
-    private int acks;
+    private int configuredAcks;
+    private int
+            inheritedAcks; // the group's N, which a lower configured one replaces only after a commit or an override
+    private int acks; // the higher of the two
     private boolean isForced;
+    private long donorDeadlineMillis;
     private @Nullable Candidacy candidacy;
     private @Nullable Membership membership; // while leading with N > 0
     private Set<String> missing = Set.of();
@@ -161,11 +179,66 @@ public final class Leader {
 
     // ---- role and configuration
 
-    /** Sets N. Lowering it ends an election without a quorum. */
+    /** Sets N. Lowering it overrides an election, like {@link #force}. */
     public synchronized void require(int replicas) {
-        isForced |= replicas < acks && candidacy != null;
-        acks = replicas;
+        boolean lowers = replicas < configuredAcks;
+        configuredAcks = replicas;
+        if (lowers && (candidacy != null || replicas == 0 && !outbidders.isEmpty())) {
+            override();
+        } else {
+            inherit(lowers ? 0 : inheritedAcks);
+        }
         step();
+    }
+
+    /**
+     * Stops waiting for absent members, and accepts the loss of what only they have. The primary first fetches what the
+     * connected ones have.
+     *
+     * @return false if this node is not a primary that is waiting for other nodes
+     */
+    public synchronized boolean force() {
+        if (phase == Phase.STOPPED || status.isAvailable() && candidacy == null && membership != null || acks == 0) {
+            return false;
+        }
+        override();
+        step();
+        return true;
+    }
+
+    private void override() {
+        if (candidacy == null && membership != null) {
+            List<Report> known = new ArrayList<>(outbidders.values());
+            stand(outbidBy.max(voter.state().fence()).next(voter.node().id()), known);
+        }
+        if (candidacy == null) {
+            hasCompleteWal = true; // it is in no group, and founds one
+        } else {
+            isForced = true;
+            donorDeadlineMillis = host.millis() + DONOR_MILLIS;
+        }
+        inherit(candidacy == null ? 0 : Math.max(1, acks)); // clients wait until the writes have been fetched
+    }
+
+    /** Applies the stored N of a primary before it starts, so that background work does not write meanwhile. */
+    public synchronized void inherit() {
+        Report own = voter.report();
+        Membership stored = own.membership();
+        boolean isAlone = stored != null
+                && !own.mayHaveLostTail()
+                && absent(stored, Set.of()).isEmpty();
+        inherit(
+                !own.isSynchronous() || isAlone
+                        ? 0
+                        : stored == null ? 1 : stored.current().acks());
+    }
+
+    private void inherit(int replicas) {
+        inheritedAcks = replicas;
+        if (acks != Math.max(configuredAcks, inheritedAcks)) {
+            acks = Math.max(configuredAcks, inheritedAcks);
+            host.required(acks);
+        }
     }
 
     /** Makes this node part of a cluster, which tells whether a node was forgotten or has moved to another shard. */
@@ -175,10 +248,15 @@ public final class Leader {
 
     /** Called when the node starts as a primary or is promoted. */
     public synchronized void start() {
+        Membership stored = voter.state().membership();
+        if (stored != null && stored.version() == 0 && voter.state().mayHaveLostTail()) {
+            voter.leaveGroup(); // this state is from before any replica joined, so it says nothing about the group
+        }
+        inherit();
         Report own = voter.report();
         Epoch epoch = own.adopted();
         boolean holdsEpoch = epoch.node().equals(own.node()) && epoch.equals(own.fence());
-        if (!own.isSynchronous() || (holdsEpoch && (!own.mayHaveLostTail() || isProvisional()))) {
+        if (!own.isSynchronous() || (holdsEpoch && !own.mayHaveLostTail())) {
             enter(Phase.LEADING, null);
             unconfirmedStart = own.offset();
             resume(own);
@@ -192,6 +270,7 @@ public final class Leader {
     /** Called when the node is promoted after an election that the cluster has held for an epoch. */
     public synchronized void start(Epoch epoch, Collection<Report> reports) {
         if (voter.report().isSynchronous()) {
+            inherit();
             stand(epoch, reports);
             step();
         } else {
@@ -199,20 +278,21 @@ public final class Leader {
         }
     }
 
-    /** Called when the node is promoted regardless of what the other members have. */
-    public synchronized void startByForce() {
+    /** Called when the node is promoted as by {@link #force}, with the reports of the members that are reachable. */
+    public synchronized void startByForce(Collection<Report> reports) {
         if (voter.report().isSynchronous()) {
-            stand(voter.state().fence().next(voter.node().id()), List.of());
-            isForced = true;
-            step();
+            stand(voter.state().fence().next(voter.node().id()), reports);
         } else {
             start();
         }
+        override();
+        step();
     }
 
     /** Called before the node becomes a replica or shuts down. Nothing is committed after it returns. */
     public synchronized void stop() {
         enter(Phase.STOPPED, null);
+        inherit(0);
         publish();
     }
 
@@ -229,27 +309,45 @@ public final class Leader {
             return null;
         }
         Report other = greeting.report();
+        Greeting own = voter.greeting(Greeting.Role.DUPLICATE);
+        boolean isSelf = other.node().equals(own.report().node());
+        boolean isOwnCopy = isSelf
+                && membership != null
+                && !greeting.run().isEmpty()
+                && !greeting.run().equals(own.run());
         if (greeting.role() != Greeting.Role.FETCHING
-                && !other.node().equals(voter.node().id())) {
-            if (phase == Phase.LEADING && membership != null) {
-                examine(greeting, membership);
+                && (isOwnCopy || followers.isCopy(other.node(), greeting.run()))) {
+            return own;
+        }
+        if (greeting.role() != Greeting.Role.FETCHING && !isSelf) {
+            if (phase == Phase.LEADING && other.isSynchronous()) {
+                examine(greeting);
             }
             if (candidacy != null) {
-                candidacy.add(other, address);
+                candidacy.add(other, greeting.run(), address);
             }
             step();
         }
-        return new Greeting(phase == Phase.LEADING ? Greeting.Role.PRIMARY : Greeting.Role.CANDIDATE, voter.report());
+        return voter.greeting(
+                phase == Phase.LEADING && hasCompleteWal ? Greeting.Role.PRIMARY : Greeting.Role.CANDIDATE);
     }
 
-    /** Looks for signs that this node's WAL is not the one that the group relies on. */
-    private void examine(Greeting greeting, Membership now) {
+    /** Looks for signs that this node's WAL is not the one that the replica's group relies on. */
+    private void examine(Greeting greeting) {
         Report other = greeting.report();
-        String group = other.group();
-        if (group == null || !other.isSynchronous()) {
-            return;
-        }
-        if (group.equals(voter.state().group())) {
+        String group = Objects.requireNonNull(other.group());
+        Membership now = membership;
+        if (now == null) {
+            if (!hasCompleteWal && belongsTo(greeting)) {
+                LOG.warn(
+                        "this primary is in no group and recovers the data of its replica's group replica={}",
+                        other.node());
+                enter(
+                        Phase.ELECTING,
+                        new Candidacy(
+                                voter, group, other.fence().next(voter.node().id())));
+            }
+        } else if (group.equals(voter.state().group())) {
             boolean isFirst = unconfirmedStart >= 0 && greeted.add(other.node());
             Membership theirs = other.membership();
             boolean isSameEpoch = theirs != null && theirs.epoch().equals(now.epoch());
@@ -265,27 +363,25 @@ public final class Leader {
             } else {
                 noteFence(other, now);
             }
-        } else if (isProvisional() && isFormerReplica(greeting)) {
-            LOG.warn("a replica has the data that this primary had before replica={}", other.node());
-            enter(
-                    Phase.ELECTING,
-                    new Candidacy(voter, group, other.fence().next(voter.node().id())));
         }
     }
 
-    /** A replica that is pointed at an unrelated primary must not replace that primary's data with its own. */
-    private boolean isFormerReplica(Greeting greeting) {
-        Membership theirs = greeting.report().membership();
-        if (!reconfiguration.isInCluster()) {
-            return greeting.role() == Greeting.Role.RETURNING || (theirs != null && unconfirmedStart == 0);
-        }
-        String self = voter.node().id();
-        return theirs == null ? greeting.report().fence().node().equals(self) : theirs.contains(self);
+    /**
+     * Whether this node may take the data of a replica's group: it has been part of that history, or has nothing to
+     * lose. A replica that is pointed at an unrelated primary must not replace that primary's data.
+     */
+    private boolean belongsTo(Greeting greeting) {
+        Report other = greeting.report();
+        Membership theirs = other.membership();
+        LocalNode node = voter.node();
+        boolean isKnown = theirs == null ? other.fence().node().equals(node.id()) : theirs.contains(node.id());
+        // In a cluster, an empty primary is a new shard.
+        return isKnown || greeting.role() == Greeting.Role.RETURNING || node.isEmpty() && node.shard() == null;
     }
 
-    /** Registers a replica that is about to be sent data, with the report from its greeting. */
-    public synchronized Follower attach(Report report) {
-        Follower follower = new Follower(report, host.millis());
+    /** Registers a replica that is about to be sent data, with its greeting. */
+    public synchronized Follower attach(Greeting greeting) {
+        Follower follower = new Follower(greeting, host.millis());
         followers.add(follower);
         return follower;
     }
@@ -335,10 +431,15 @@ public final class Leader {
             return;
         }
         phase = Phase.ELECTING;
-        candidacy.remove(donor);
+        if (copied == null && isForced) {
+            candidacy.unreachable(donor);
+            donorDeadlineMillis = host.millis() + DONOR_MILLIS;
+        } else {
+            candidacy.remove(donor);
+        }
         if (copied != null) {
             voter.copied(copied);
-            candidacy.add(copied, null);
+            candidacy.add(copied, "", null);
         }
         step();
     }
@@ -377,20 +478,18 @@ public final class Leader {
         announcement = own.membership() == null ? null : own;
     }
 
-    /**
-     * Whether this node founded a group at startup that no replica has joined. Its directory may have been emptied or
-     * restored, in which case the replicas of the real group have yet to connect.
-     */
-    private boolean isProvisional() {
-        VoterState own = voter.state();
-        Membership adopted = own.membership();
-        return own.mayHaveLostTail() && adopted != null && isAlone(adopted);
+    private void dropCopies() {
+        Set<String> copied = followers.resolveRivals(this::isSilent);
+        if (!copied.isEmpty()) {
+            LOG.warn("two running replicas have the same node ID; only the first one counts nodes={}", copied);
+            host.disconnectReplicas("a replica is a copy of another one");
+        }
     }
 
     private void noteFence(Report report, Membership now) {
         if (report.fence().isAfter(now.epoch())) {
             outbidMillis = outbidders.isEmpty() ? host.millis() : outbidMillis;
-            outbidders.add(report.node());
+            outbidders.put(report.node(), report);
             outbidBy = outbidBy.max(report.fence());
         }
     }
@@ -401,6 +500,7 @@ public final class Leader {
                 elect(candidacy);
             }
             if (phase == Phase.LEADING) {
+                dropCopies();
                 lead();
             }
             cannotSave = false;
@@ -416,18 +516,14 @@ public final class Leader {
 
     private void elect(Candidacy running) {
         Election election = running.evaluate();
+        if (isForced) {
+            electByForce(running);
+            return;
+        }
         Membership newest = election.membership();
         hasCompleteWal =
                 election.verdict() == Election.Verdict.WON && (!election.isBestEffort() || running.hasHeardAnother());
-        if (isForced || acks == 0) {
-            LOG.warn(
-                    "becoming the primary without an election; acknowledged writes may be lost epoch={} acks={}"
-                            + " membership={}",
-                    running.epoch(),
-                    acks,
-                    newest);
-            win(running, new Membership(running.epoch(), 1, alone(), null));
-        } else if (election.verdict() == Election.Verdict.BEHIND) {
+        if (election.verdict() == Election.Verdict.BEHIND) {
             fetch(running, election.mostAdvanced());
         } else if (hasCompleteWal && newest != null && running.hasHeardAnother()) {
             if (election.isBestEffort()) {
@@ -441,7 +537,8 @@ public final class Leader {
             Set<String> awaited = hasCompleteWal && newest != null ? absent(newest, Set.of()) : election.missing();
             if (!awaited.equals(missing)) {
                 LOG.warn(
-                        "this primary accepts no writes until it hears from more members epoch={} missing={}",
+                        "this primary accepts no writes until it hears from more members; if they are gone for good, run"
+                                + " QUORUM FORCE epoch={} missing={}",
                         running.epoch(),
                         awaited);
             }
@@ -449,16 +546,28 @@ public final class Leader {
         }
     }
 
-    private boolean isAlone(Membership of) {
-        return absent(of, Set.of()).isEmpty();
+    private void electByForce(Candidacy running) {
+        boolean mayWait = host.millis() < donorDeadlineMillis;
+        Report donor = running.ahead(report -> mayWait || running.addressOf(report) != null);
+        if (donor != null) {
+            fetch(running, donor);
+            return;
+        }
+        LOG.warn(
+                "becoming the primary without an election; writes that only absent members have are lost epoch={} acks={} membership={}",
+                running.epoch(),
+                configuredAcks,
+                voter.state().membership());
+        win(running, new Membership(running.epoch(), 1, alone(), null));
+        inherit(phase == Phase.LEADING ? 0 : inheritedAcks);
     }
 
     private Quorum alone() {
-        return new Quorum(acks, Set.of(voter.node().id()));
+        return new Quorum(configuredAcks, Set.of(voter.node().id()));
     }
 
     private void fetch(Candidacy running, Report donor) {
-        Address address = running.addressOf(donor.node());
+        Address address = running.addressOf(donor);
         missing = Set.of(donor.node());
         if (address != null) {
             LOG.warn(
@@ -468,7 +577,7 @@ public final class Leader {
                     donor.offset(),
                     voter.node().offset());
             if (!voter.state().mayHaveLostTail()) {
-                running.add(voter.report(), null); // this vote stays valid if a snapshot replaces the WAL
+                running.add(voter.report(), "", null); // this vote stays valid if a snapshot replaces the WAL
             }
             phase = Phase.FETCHING;
             host.fetch(donor, address);
@@ -476,7 +585,7 @@ public final class Leader {
     }
 
     private void win(Candidacy running, Membership first) {
-        if (voter.lead(running.group(), first, false)) {
+        if (voter.lead(running.group(), first)) {
             enter(Phase.LEADING, null);
             resume(voter.report());
             warnOfLowerAcks();
@@ -484,49 +593,58 @@ public final class Leader {
     }
 
     private void warnOfLowerAcks() {
-        if (membership != null && acks < membership.current().acks()) {
+        if (membership != null && configuredAcks < membership.current().acks()) {
             LOG.warn(
-                    "min-replicas-to-ack on this node is lower than its group had, and now takes effect from={} to={}",
+                    "min-replicas-to-ack on this node is lower than its group had, and takes effect once the replicas have confirmed this primary, or with QUORUM FORCE from={} to={}",
                     membership.current().acks(),
-                    acks);
+                    configuredAcks);
         }
     }
 
     private void lead() {
         Membership now = membership;
         if (now == null) {
-            if (acks > 0) {
+            hasCompleteWal |= acks == 0 || !followers.nodes(Leader::canCofound).isEmpty();
+            if (acks > 0 && hasCompleteWal) {
                 found();
             }
             return;
         }
         noteFence(voter.report(), now);
         if (acks == 0) {
-            Epoch epoch = outbidders.isEmpty()
-                    ? now.epoch()
-                    : outbidBy.next(voter.node().id());
-            change(new Membership(epoch, now.version() + 1, alone(), null), false);
+            change(new Membership(now.epoch(), now.version() + 1, alone(), null));
         } else if (mustStandAgain(now)) {
             stand(outbidBy.next(voter.node().id()), List.of());
             elect(Objects.requireNonNull(candidacy));
         } else {
             Membership next = reconfiguration.next(now, acks, present(), host.absenceMillis(), host.millis());
             if (!next.equals(now)) {
-                change(next, isProvisional() && isAlone(next));
+                change(next);
             }
         }
     }
 
-    /** Starts to wait for replicas. A node that had N at 0 has acknowledged its WAL already, so it need not recover. */
-    private void found() {
-        unconfirmedStart = hasCompleteWal ? -1 : unconfirmedStart;
-        Epoch epoch = voter.state().fence().next(voter.node().id());
-        change(new Membership(epoch, 0, alone(), null), !hasCompleteWal);
+    private static boolean canCofound(Follower follower) {
+        Report report = follower.report();
+        return follower.isCaughtUp() && !report.isSynchronous() && report.eligibility() == Eligibility.ELIGIBLE;
     }
 
-    private void change(Membership next, boolean mayHaveLostTail) {
+    /** Starts to wait for replicas. After a time with N at 0 it keeps its epoch, which overrules no other primary. */
+    private void found() {
+        unconfirmedStart = -1;
+        VoterState own = voter.state();
+        Membership last = own.membership();
+        change(
+                last != null
+                                && last.epoch().equals(own.fence())
+                                && own.fence().node().equals(voter.node().id())
+                        ? last.with(alone())
+                        : new Membership(own.fence().next(voter.node().id()), 0, alone(), null));
+    }
+
+    private void change(Membership next) {
         String group = voter.state().group();
-        if (voter.lead(group == null ? host.newId() : group, next, mayHaveLostTail)) {
+        if (voter.lead(group == null ? voter.node().newId() : group, next)) {
             resume(voter.report());
             host.announce();
         }
@@ -538,7 +656,7 @@ public final class Leader {
             return false;
         }
         Set<String> reachable = present();
-        reachable.addAll(outbidders);
+        reachable.addAll(outbidders.keySet());
         return !isAvailable()
                 || now.quorums().stream()
                         .allMatch(quorum -> quorum.count(reachable::contains) >= quorum.electionSize());
@@ -554,7 +672,13 @@ public final class Leader {
             if (offset >= 0) {
                 unconfirmedStart = -1;
                 host.committed(offset);
+                inherit(0);
             }
+        } else if (isUnassigned()) {
+            long offset = voter.node().logged();
+            if (isUnassigned()) {
+                host.committed(offset);
+            } // checked after reading the offset, so it covers no key
         }
     }
 
@@ -562,15 +686,38 @@ public final class Leader {
         boolean isAvailable = isAvailable();
         Membership now = membership;
         boolean waits = now != null && (!isAvailable || now.previous() != null);
-        status = new Status(phase, isAvailable, now != null && waits ? absent(now, usable()) : missing);
+        status = new Status(
+                phase, isAvailable, now != null && waits ? absent(now, usable()) : missing, missedInFailover());
         host.available(isAvailable);
-        if (phase != Phase.STOPPED && !hasCompleteWal && acks > 0) {
+        boolean isInDoubt =
+                !hasCompleteWal && !isUnassigned() || acks > 0 && configuredAcks == 0 && unconfirmedStart >= 0;
+        if (phase != Phase.STOPPED && isInDoubt && acks > 0) {
             host.holdReads();
         }
     }
 
+    /** A new cluster node must accept the functions of the cluster before it can have a replica. */
+    private boolean isUnassigned() {
+        return phase == Phase.LEADING && membership == null && acks > 0 && host.isUnassigned();
+    }
+
+    private Set<String> missedInFailover() {
+        Membership now = membership;
+        if (now == null) {
+            return Set.of();
+        }
+        Set<String> replicas = followers.nodes(
+                follower -> !isSilent(follower) && !follower.report().mayHaveLostTail());
+        boolean canElect =
+                now.quorums().stream().allMatch(quorum -> quorum.count(replicas::contains) >= quorum.electionSize());
+        return canElect ? Set.of() : absent(now, replicas);
+    }
+
     /** Replicas that are about to join count here, so that writes wait for them rather than being refused. */
     private boolean isAvailable() {
+        if (isUnassigned()) {
+            return true;
+        }
         Set<String> usable = usable();
         Membership now = membership;
         if (phase != Phase.LEADING || usable.size() <= Math.max(1, acks)) {

@@ -1,5 +1,7 @@
 package io.cairn.replication.quorum;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The protocol's view of the node that it runs on. Only {@link #save} may block.
  *
@@ -8,6 +10,19 @@ package io.cairn.replication.quorum;
 public interface LocalNode {
     /** The node's ID, which is stable across restarts. */
     String id();
+
+    /** Replaces the ID with a new one, which the next {@link #save} stores. Returns false if a cluster owns the ID. */
+    boolean rename();
+
+    /** Returns a random ID. */
+    String newId();
+
+    /** The ID of the node's shard, or null outside a cluster. */
+    @Nullable
+    String shard();
+
+    /** Whether the node has no keys. */
+    boolean isEmpty();
 
     /** The end of the WAL. */
     long offset();

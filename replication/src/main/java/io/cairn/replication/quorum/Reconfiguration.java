@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>A replica joins once it has caught up and can be promoted.
  *   <li>A member leaves when it cannot be promoted, unless fewer than N replicas would remain.
- *   <li>In a cluster, a member leaves when it has left the shard.
- *   <li>Outside a cluster, an absent member leaves when a newcomer takes its place. It also leaves after a long time if
+ *   <li>In a cluster, an absent member leaves when it has left the shard.
+ *   <li>An absent member leaves when a newcomer takes its place. It also leaves after a long time if
  *       2N + 1 members remain. With fewer, its return could complete a change without a write quorum.
  *   <li>A lower N takes effect without the old quorum if that does not respond.
  * </ul>
@@ -42,10 +42,6 @@ final class Reconfiguration {
         departed = hasLeftShard;
     }
 
-    boolean isInCluster() {
-        return departed != null;
-    }
-
     /** Starts over in a new epoch. */
     void reset() {
         lastPresentMillis.clear();
@@ -62,7 +58,7 @@ final class Reconfiguration {
      * Returns the membership that follows the given one, or that one if nothing is to be done.
      *
      * @param present the primary and the replicas that are connected and not silent
-     * @param absenceMillis how long a member outside a cluster may be absent
+     * @param absenceMillis how long a member may be absent
      */
     Membership next(Membership now, int acks, Set<String> present, long absenceMillis, long nowMillis) {
         Quorum current = now.current();
@@ -127,15 +123,12 @@ final class Reconfiguration {
                 continue;
             }
             boolean isAbsent = !present.contains(member);
-            if (departed != null
-                    && isAbsent
-                    && departed.test(member)
-                    && !member.equals(now.epoch().node())) {
+            if (departed != null && isAbsent && departed.test(member)) {
                 members.remove(member);
             } else if (members.size() - 1 > acks) {
                 boolean isOverdue = lastPresentMillis.getOrDefault(member, Long.MAX_VALUE) < absentSinceMillis
                         && members.size() - 1 > 2L * acks;
-                if (ineligible.contains(member) || (departed == null && isAbsent && (newcomers-- > 0 || isOverdue))) {
+                if (ineligible.contains(member) || (isAbsent && (newcomers-- > 0 || isOverdue))) {
                     members.remove(member);
                 }
             }

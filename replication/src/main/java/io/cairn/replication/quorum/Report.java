@@ -25,6 +25,8 @@ public record Report(
         long offset,
         boolean mayHaveLostTail,
         Eligibility eligibility) {
+    static final int WORDS = 7;
+
     /** The latest epoch that the node has adopted. */
     public Epoch adopted() {
         return membership == null ? Epoch.NONE : membership.epoch();
@@ -67,7 +69,7 @@ public record Report(
 
     /** Parses the result of {@link #encode}, or throws an {@link IllegalArgumentException}. */
     public static Report parse(String text) {
-        String[] words = Words.split(text, " ", 7);
+        String[] words = Words.split(text, " ", WORDS);
         return new Report(
                 Words.id(words[0]),
                 Words.optionalId(words[1]),

@@ -11,7 +11,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>It acknowledges only the primary whose epoch it has adopted, and only until it is fenced at a later one.
  *   <li>It adopts an epoch only when its WAL is a prefix of that primary's, and includes everything committed.
- *   <li>It discards bytes only for a later epoch than it has adopted, or when it is told to follow another group.
+ *   <li>As a member, it discards bytes only for a later epoch of its group. It leaves the group only through
+ *       {@link #leaveGroup}, or by moving to another shard.
  * </ul>
  *
  * <p>A change is stored before it takes effect. Methods that change the state block, and throw an
@@ -34,7 +35,7 @@ public final class Voter {
     public enum Decision {
         /** It synchronizes, and may discard bytes to do so. */
         FOLLOW,
-        /** It has made a promise to a candidate, and reconnects immediately to report that. */
+        /** It has news for the other node, such as a promise, and reconnects immediately to report it. */
         REPORT,
         /** It retries later, because the other node cannot serve it yet. */
         WAIT,
@@ -42,11 +43,22 @@ public final class Voter {
         REFUSE
     }
 
+    /** What a node in no group knows about its primary. */
+    private enum Upstream {
+        UNKNOWN,
+        /** It had N at 0, which can change while the link is down. */
+        ASYNCHRONOUS,
+        /** It does not support this protocol. */
+        FOREIGN
+    }
+
     private static final Logger LOG = LoggerFactory.getLogger(Voter.class);
 
     private final LocalNode node;
     private volatile VoterState state; // written under this object's monitor
-    private volatile boolean followsAsynchronously;
+    private final String run;
+    private volatile Upstream upstream = Upstream.UNKNOWN;
+    private volatile @Nullable String relative; // the address of a primary in no group that shares this node's history
     private volatile boolean isChained;
     private volatile boolean isLeaving;
 
@@ -54,6 +66,7 @@ public final class Voter {
     public Voter(LocalNode node, VoterState stored) {
         this.node = node;
         this.state = stored;
+        this.run = node.newId();
     }
 
     /** Replaces the state that the constructor was given, on a node that reads its stored state later. */
@@ -113,6 +126,7 @@ public final class Voter {
     /** Drops all promises, because the node's data no longer belongs to its group. */
     public synchronized void leaveGroup() {
         change(VoterState.NONE);
+        upstream = Upstream.UNKNOWN;
     }
 
     /** The offset that this node may confirm in an epoch, or -1 if it may confirm none. It does not block. */
@@ -128,12 +142,12 @@ public final class Voter {
     /**
      * Whether this replica must report priority 0, because it may lack committed writes.
      *
-     * @param acks this node's own {@code min-replicas-to-ack}, which decides until it has reached a primary
+     * @param acks this node's own {@code min-replicas-to-ack}, which decides while it is in no group
      */
-    public boolean mayLackCommittedWrites(int acks) {
+    public boolean mayLackCommittedWrites(int acks, boolean isLinkUp) {
         Report own = report();
         if (!own.isSynchronous()) {
-            return acks > 0 && !followsAsynchronously;
+            return acks > 0 && upstream != Upstream.FOREIGN && !(upstream == Upstream.ASYNCHRONOUS && isLinkUp);
         }
         return isChained || !own.isMember() || own.mayHaveLostTail() || own.eligibility() != Eligibility.ELIGIBLE;
     }
@@ -142,8 +156,12 @@ public final class Voter {
 
     /** The greeting for the node at an address. */
     public Greeting greeting(String address) {
-        boolean returns = address.equals(state.source());
-        return new Greeting(returns ? Greeting.Role.RETURNING : Greeting.Role.REDIRECTED, report());
+        return greeting(address.equals(relative) ? Greeting.Role.RETURNING : Greeting.Role.REDIRECTED);
+    }
+
+    /** This node's greeting in a role. */
+    public Greeting greeting(Greeting.Role role) {
+        return new Greeting(role, report(), run);
     }
 
     /**
@@ -153,45 +171,72 @@ public final class Voter {
      */
     public synchronized Decision meet(String address, @Nullable Greeting reply, Relation relation) {
         Report own = report();
-        // Pointing a replica at another address is the operator's consent to replace its data with another group's.
-        boolean hasConfirmed = own.isSynchronous() && own.isMember();
-        boolean mayLeave = !hasConfirmed || !address.equals(state.source()) || relation == Relation.PREFIX;
-        String group = reply == null ? null : reply.report().group();
-        boolean isSameGroup = group != null && group.equals(own.group());
-        if (reply != null && reply.role() == Greeting.Role.DISCONNECTED && own.isSynchronous()) {
+        boolean hasMoved = state.shard() != null && !state.shard().equals(node.shard());
+        boolean isBound = own.isSynchronous() && own.isMember() && !hasMoved;
+        boolean wasRelative = address.equals(relative);
+        relative = null;
+        if (reply == null) {
+            return isBound ? Decision.REFUSE : followWithoutGroup(Upstream.FOREIGN);
+        }
+        Report other = reply.report();
+        Greeting.Role role = reply.role();
+        if (role == Greeting.Role.DUPLICATE) {
+            return rename() ? Decision.REPORT : Decision.REFUSE;
+        }
+        if (role == Greeting.Role.DISCONNECTED && own.isSynchronous()) {
             return Decision.WAIT;
         }
-        if (!isSameGroup && !mayLeave) {
+        boolean isRelated = relation != Relation.UNKNOWN && own.offset() > 0 && !hasMoved;
+        if (role == Greeting.Role.CANDIDATE && !other.isSynchronous() && own.isSynchronous() && isRelated) {
+            relative = address; // the next greeting makes that primary recover from this group
+            return wasRelative ? Decision.WAIT : Decision.REPORT;
+        }
+        String group = other.group();
+        boolean isSameGroup = own.isSynchronous() && Objects.equals(group, own.group());
+        boolean keepsProgress = isSameGroup && continues(other, own, relation);
+        if (group == null || !other.isSynchronous()) {
+            return isBound && !keepsProgress
+                    ? Decision.REFUSE
+                    : followWithoutGroup(role == Greeting.Role.PRIMARY ? Upstream.ASYNCHRONOUS : Upstream.UNKNOWN);
+        }
+        if (isBound && !isSameGroup) {
             return Decision.REFUSE;
         }
-        if (reply == null || group == null || !reply.report().isSynchronous()) {
-            change(VoterState.NONE);
-            followsAsynchronously = true;
-            return Decision.FOLLOW;
-        }
-        followsAsynchronously = false;
-        Report other = reply.report();
-        VoterState joined = own.isSynchronous() ? state.in(group) : VoterState.NONE.in(group);
-        if (reply.role() == Greeting.Role.CANDIDATE) {
+        upstream = Upstream.UNKNOWN;
+        VoterState joined = isSameGroup ? in(group) : VoterState.NONE.in(group).withShard(node.shard());
+        if (role == Greeting.Role.CANDIDATE) {
             return change(joined.withFence(other.fence())) ? Decision.REPORT : Decision.WAIT;
         }
-        isChained = reply.role() != Greeting.Role.PRIMARY;
-        if (isChained) {
-            boolean keepsProgress = isSameGroup && own.isSynchronous() && continues(other, own, relation);
-            if (!keepsProgress && hasConfirmed && isSameGroup) {
-                return Decision.REFUSE;
-            }
-            // A chained replica is sent no announcements, so it cannot adopt the epoch of the bytes that it receives.
-            change((keepsProgress ? joined : joined.withoutProgress())
-                    .withFence(other.fence())
-                    .withSource(address));
-            return Decision.FOLLOW;
-        }
-        if (isSameGroup && own.isSynchronous() && !continues(other, own, relation)) {
+        isChained = role != Greeting.Role.PRIMARY;
+        if (!keepsProgress && (isChained ? isBound : isSameGroup)) {
             return Decision.REFUSE;
         }
-        change(joined.withFence(other.adopted()).withSource(address));
+        // A chained replica is sent no announcements, so it cannot adopt the epoch of the bytes that it receives.
+        change(
+                isChained
+                        ? (keepsProgress ? joined : joined.withoutProgress()).withFence(other.fence())
+                        : joined.withFence(other.adopted()));
         return Decision.FOLLOW;
+    }
+
+    private Decision followWithoutGroup(Upstream primary) {
+        change(VoterState.NONE);
+        upstream = primary;
+        return Decision.FOLLOW;
+    }
+
+    /** Leaves the identity to the other process. This node's WAL says nothing about what that one has acknowledged. */
+    private boolean rename() {
+        String former = node.id();
+        if (!node.rename()) {
+            return false;
+        }
+        LOG.warn(
+                "another process has this node's ID, so this one joins as a new node old={} new={}", former, node.id());
+        VoterState next = state.withLostTail();
+        node.save(next);
+        state = next;
+        return true;
     }
 
     /** Whether another node's WAL has every committed write that this node has. */
@@ -207,22 +252,19 @@ public final class Voter {
      *
      * @return whether this node now acknowledges that primary
      */
-    public synchronized boolean adopt(String address, Report primary) {
+    public synchronized boolean adopt(Report primary) {
         String group = primary.group();
         Membership announced = primary.membership();
         if (group == null || announced == null || primary.node().equals(node.id())) {
             return false;
         }
-        VoterState joined = state.in(group);
+        VoterState joined = in(group);
         if (joined.fence().isAfter(announced.epoch())) {
             return false;
         }
-        followsAsynchronously = !announced.isSynchronous();
-        change(
-                followsAsynchronously
-                        ? VoterState.NONE
-                        : joined.withMembership(announced, false).withSource(address));
-        return !followsAsynchronously;
+        upstream = announced.isSynchronous() ? Upstream.UNKNOWN : Upstream.ASYNCHRONOUS;
+        change(announced.isSynchronous() ? joined.withMembership(announced, false) : VoterState.NONE);
+        return announced.isSynchronous();
     }
 
     // ---- as a primary
@@ -232,18 +274,18 @@ public final class Voter {
     }
 
     /** Takes a membership as its primary. Returns false if this node has been fenced at a later epoch. */
-    synchronized boolean lead(String group, Membership membership, boolean mayHaveLostTail) {
-        VoterState joined = state.in(group);
+    synchronized boolean lead(String group, Membership membership) {
+        VoterState joined = in(group);
         if (joined.fence().isAfter(membership.epoch())) {
             return false;
         }
-        change(joined.withMembership(membership, mayHaveLostTail).withSource(null));
+        change(joined.withMembership(membership, false));
         return true;
     }
 
     /** Joins a group as a candidate, with the promises that this node has already made in it. */
     synchronized void stand(String group, Epoch epoch) {
-        change(state.in(group).withFence(epoch).limitedTo(node.offset()).withSource(null));
+        change(in(group).withFence(epoch).limitedTo(node.offset()));
     }
 
     /** Records that the WAL is now a copy of that of a node which was ahead. */
@@ -251,6 +293,10 @@ public final class Voter {
         Membership theirs = donor.membership();
         Membership newer = theirs != null && theirs.isNewerThan(state.membership()) ? theirs : state.membership();
         change(state.withMembership(newer, state.mayHaveLostTail()).limitedTo(donor.offset()));
+    }
+
+    private VoterState in(String group) {
+        return state.in(group).withShard(node.shard());
     }
 
     private boolean change(VoterState next) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param maxOffset the highest offset to report until the next membership is adopted. A candidate refuses writes but
  *     logs PUBLISH and PING, and those bytes must not make it appear ahead of other nodes
- * @param source the address of the node that it last replicated from, or null if it has been a primary since
+ * @param shard in a cluster, the shard to which the group belongs
  */
 public record VoterState(
         @Nullable String group,
@@ -18,7 +18,7 @@ public record VoterState(
         @Nullable Membership membership,
         long maxOffset,
         boolean mayHaveLostTail,
-        @Nullable String source) {
+        @Nullable String shard) {
     private static final long UNLIMITED = Long.MAX_VALUE;
 
     /** The state of a node that is in no group. */
@@ -26,7 +26,7 @@ public record VoterState(
 
     /** Returns the state after an event that may have shortened the WAL. */
     public VoterState withLostTail() {
-        return new VoterState(group, fence, membership, maxOffset, true, source);
+        return new VoterState(group, fence, membership, maxOffset, true, shard);
     }
 
     /** Returns the state after the WAL was replaced by one that may lack the start of the adopted epoch. */
@@ -35,20 +35,21 @@ public record VoterState(
     }
 
     VoterState withFence(Epoch epoch) {
-        return new VoterState(group, fence.max(epoch), membership, maxOffset, mayHaveLostTail, source);
+        return new VoterState(group, fence.max(epoch), membership, maxOffset, mayHaveLostTail, shard);
     }
 
-    VoterState withSource(@Nullable String address) {
-        return new VoterState(group, fence, membership, maxOffset, mayHaveLostTail, address);
+    /** Returns the state of a group that belongs to the given shard. */
+    public VoterState withShard(@Nullable String id) {
+        return new VoterState(group, fence, membership, maxOffset, mayHaveLostTail, id);
     }
 
     VoterState withMembership(@Nullable Membership next, boolean lostTail) {
-        return new VoterState(group, next == null ? fence : fence.max(next.epoch()), next, UNLIMITED, lostTail, source);
+        return new VoterState(group, next == null ? fence : fence.max(next.epoch()), next, UNLIMITED, lostTail, shard);
     }
 
     /** Returns a state that reports no more than the given offset, nor more than this one does. */
     VoterState limitedTo(long offset) {
-        return new VoterState(group, fence, membership, Math.min(maxOffset, offset), mayHaveLostTail, source);
+        return new VoterState(group, fence, membership, Math.min(maxOffset, offset), mayHaveLostTail, shard);
     }
 
     /** Returns this state if it belongs to the group, and otherwise that of a newcomer. */
@@ -65,7 +66,7 @@ public record VoterState(
                 Objects.toString(membership, Words.ABSENT),
                 maxOffset == UNLIMITED ? Words.ABSENT : Long.toString(maxOffset),
                 mayHaveLostTail ? "1" : "0",
-                Objects.toString(source, Words.ABSENT));
+                Objects.toString(shard, Words.ABSENT));
     }
 
     /** Parses the result of {@link #encode}, or throws an {@link IllegalArgumentException}. */
@@ -77,6 +78,6 @@ public record VoterState(
                 Membership.parseOptional(words[2]),
                 words[3].equals(Words.ABSENT) ? UNLIMITED : Words.number(words[3]),
                 Words.flag(words[4]),
-                words[5].equals(Words.ABSENT) ? null : words[5]);
+                words[5].contains(":") ? null : Words.optionalId(words[5])); // earlier releases stored an address
     }
 }

@@ -58,8 +58,7 @@ final class LinkQuorum {
     }
 
     Greeting greeting() {
-        Greeting greeting =
-                donor == null ? voter.greeting(address) : new Greeting(Greeting.Role.FETCHING, voter.report());
+        Greeting greeting = donor == null ? voter.greeting(address) : voter.greeting(Greeting.Role.FETCHING);
         reported = greeting.report();
         source = null;
         return greeting;
@@ -76,17 +75,22 @@ final class LinkQuorum {
             decision = hasTail ? Voter.Decision.FOLLOW : Voter.Decision.WAIT;
         }
         source = decision == Voter.Decision.FOLLOW ? other : null;
-        refusal = decision == Voter.Decision.REFUSE ? refusal(other) : null;
+        refusal = decision == Voter.Decision.REFUSE ? refusal(reply) : null;
         return decision;
     }
 
-    private String refusal(@Nullable Report other) {
+    private String refusal(@Nullable Greeting reply) {
+        if (reply != null && reply.role() == Greeting.Role.DUPLICATE) {
+            return "another running node has this node's ID. Run CLUSTER RESET HARD on the copy";
+        }
+        Report other = reply == null ? null : reply.report();
         Report own = voter.report();
         String theirs = other == null || !Objects.equals(other.group(), own.group())
-                ? "it has the data of another group"
+                ? "it is not in this node's quorum group"
                 : "it is in epoch " + other.adopted().number() + " at offset " + other.offset();
         return "following the primary could discard acknowledged writes: " + theirs + ", and this node is in epoch "
-                + own.adopted().number() + " at offset " + own.offset();
+                + own.adopted().number() + " at offset " + own.offset()
+                + ". Promote this node to keep its data, or run QUORUM LEAVE on it to discard the data";
     }
 
     /** Must be called before a snapshot at the given offset replaces the data. */
@@ -119,7 +123,7 @@ final class LinkQuorum {
         } catch (IllegalArgumentException e) {
             throw new ProtocolException("invalid announcement: " + e.getMessage());
         }
-        epoch = voter.adopt(address, primary) ? primary.adopted() : null;
+        epoch = voter.adopt(primary) ? primary.adopted() : null;
         confirmed = -1;
         PeerChannel open = channel;
         Wal wal = engine.wal();

@@ -542,7 +542,7 @@ public final class ReplicaLink {
         Voter.Decision decision = quorum.meet(completed.reply(), completed.relation());
         switch (decision) {
             case FOLLOW -> {}
-            case REPORT -> reconnect("the primary is a candidate and needs this node's report");
+            case REPORT -> reconnect("the primary needs this node's new report");
             case WAIT -> disconnect("the primary cannot serve replicas yet");
             case REFUSE -> {
                 LOG.warn("refusing to replicate primary={}:{} reason=\"{}\"", host, port, quorum.refusal());

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -20,6 +21,9 @@ class LeaderTest {
         long millis;
         long committed = -1;
         boolean isAvailable;
+        boolean isEmpty;
+        int required;
+        Report donor;
 
         @Override
         public String id() {
@@ -47,6 +51,31 @@ class LeaderTest {
         @Override
         public long millis() {
             return millis;
+        }
+
+        @Override
+        public boolean rename() {
+            return false;
+        }
+
+        @Override
+        public String shard() {
+            return null;
+        }
+
+        @Override
+        public boolean isEmpty() {
+            return isEmpty;
+        }
+
+        @Override
+        public boolean isUnassigned() {
+            return false;
+        }
+
+        @Override
+        public void required(int acks) {
+            required = acks;
         }
 
         @Override
@@ -81,7 +110,9 @@ class LeaderTest {
         public void disconnectReplicas(String reason) {}
 
         @Override
-        public void fetch(Report donor, Address address) {}
+        public void fetch(Report from, Address address) {
+            donor = from;
+        }
     }
 
     private void start(int acks, String state) {
@@ -100,14 +131,23 @@ class LeaderTest {
     }
 
     private Follower connect(String id, long logged) {
-        Follower follower = leader.attach(adopter(id));
+        return connect(id, "run", logged);
+    }
+
+    private Follower connect(String id, String run, long logged) {
+        Follower follower = leader.attach(new Greeting(Greeting.Role.REDIRECTED, adopter(id), run));
         leader.caughtUp(follower);
         leader.logged(follower, logged);
         return follower;
     }
 
     private void greet(String report) {
-        leader.greet(new Greeting(Greeting.Role.RETURNING, Report.parse(report)), ADDRESS);
+        reply("returning " + report);
+    }
+
+    private Greeting.Role reply(String greeting) {
+        return Objects.requireNonNull(leader.greet(Greeting.parse(greeting), ADDRESS))
+                .role();
     }
 
     @Test
@@ -147,6 +187,134 @@ class LeaderTest {
             leader.reported(follower, adopter("b"));
         }
         assertEquals(Set.of("a", "b", "d"), membership().current().members());
+    }
+
+    @Test
+    void namesTheMemberThatAFailoverWouldNeed() {
+        start(1, "g 1:a 1:a/1/1:a,b,c - 0 -");
+        connect("b", 100);
+        assertEquals(Set.of("c"), leader.status().missedInFailover());
+        connect("c", 100);
+        assertEquals(Set.of(), leader.status().missedInFailover());
+    }
+
+    @Test
+    void doesNotCountACopyOfARunningReplica() {
+        start(1, "g 1:a 1:a/1/1:a,b - 0 -");
+        Follower original = connect("b", "first", 50);
+        Follower copy = connect("b", "second", 100);
+        assertEquals(Eligibility.DUPLICATE, leader.eligibility(copy));
+        node.millis += 1001;
+        original.heard(node.millis);
+        copy.heard(node.millis);
+        leader.tick();
+        leader.detach(original);
+        connect("b", "second", 100);
+        assertEquals(50, node.committed);
+        assertEquals(Greeting.Role.DUPLICATE, reply("redirected b g 1:a 1:a/1/1:a,b 100 0 eligible second"));
+        assertEquals(Greeting.Role.DUPLICATE, reply("redirected a g 1:a 1:a/1/1:a,b 100 0 eligible third"));
+        assertEquals(Greeting.Role.PRIMARY, reply("redirected b g 1:a 1:a/1/1:a,b 50 0 eligible first"));
+        assertEquals(Greeting.Role.PRIMARY, reply("redirected renamed g 1:a 1:a/1/1:a,b 50 1 eligible second"));
+    }
+
+    @Test
+    void countsARestartedReplicaOnceItsFormerConnectionIsSilent() {
+        start(1, "g 1:a 1:a/1/1:a,b - 0 -");
+        connect("b", "first", 50);
+        Follower restarted = connect("b", "second", 100);
+        node.millis += 1001;
+        restarted.heard(node.millis);
+        leader.tick();
+        assertEquals(100, node.committed);
+    }
+
+    @Test
+    void outdatedCopyDoesNotHideWhatTheOriginalHas() {
+        start(2, "g 1:c 1:c/1/2:a,b,c,d,e - 0 -");
+        reply("redirected b g 2:a 1:c/1/2:a,b,c,d,e 200 0 eligible original");
+        reply("redirected b g 2:a 1:c/1/2:a,b,c,d,e 10 0 eligible copy");
+        greet("d g 2:a 1:c/1/2:a,b,c,d,e 10 0 eligible");
+        assertEquals(200, node.donor.offset());
+    }
+
+    @Test
+    void lowerConfiguredNTakesEffectOnlyAfterTheGroupHasConfirmed() {
+        start(0, "g 1:a 1:a/1/1:a,b - 0 -");
+        leader.tick();
+        assertEquals(1, node.required);
+        assertTrue(membership().isSynchronous());
+        connect("b", 100);
+        leader.tick();
+        assertEquals(0, node.required);
+        assertFalse(membership().isSynchronous());
+    }
+
+    @Test
+    void overrideFirstFetchesFromTheMostAdvancedConnectedMember() {
+        start(1, "g 1:d 1:d/1/1:a,b,c,d,e - 0 -");
+        greet("b g 2:a 1:d/1/1:a,b,c,d,e 150 0 eligible");
+        greet("c g 2:a 1:d/1/1:a,b,c,d,e 200 1 eligible");
+        leader.require(0);
+        assertEquals("c", node.donor.node());
+        assertEquals(1, node.required, "clients wait for the fetch");
+        leader.fetched("c", null);
+        assertEquals(Leader.Phase.ELECTING, leader.phase(), "a failed fetch is retried when the member reconnects");
+        node.millis += 5001;
+        leader.tick();
+        assertEquals("b", node.donor.node());
+    }
+
+    @Test
+    void foundsAGroupOnlyWithAnEligibleReplicaThatIsInNone() {
+        start(1, VoterState.NONE.encode());
+        assertEquals(Greeting.Role.CANDIDATE, reply("redirected b other 1:x 1:x/1/1:b,x 500 0 eligible"));
+        leader.caughtUp(leader.attach(Greeting.parse("redirected c - " + Epoch.NONE + " - 0 1 backup_follower")));
+        assertEquals(VoterState.NONE, voter.state());
+        assertFalse(leader.hasCompleteWal());
+        leader.caughtUp(leader.attach(Greeting.parse("redirected d - " + Epoch.NONE + " - 0 1 eligible")));
+        assertTrue(leader.hasCompleteWal());
+        assertEquals(Set.of("a"), membership().current().members());
+    }
+
+    @Test
+    void emptyPrimaryRecoversFromAMemberAtAnyAddress() {
+        node.isEmpty = true;
+        start(1, VoterState.NONE.encode());
+        reply("redirected b old 1:x 1:x/1/1:b,x 500 0 eligible");
+        assertEquals("old", voter.state().group());
+    }
+
+    @Test
+    void memberLeavesItsGroupOnlyOnCommand() {
+        start(1, "g 2:a 2:a/1/1:a,b - 0 -");
+        leader.stop();
+        VoterState before = voter.state();
+        for (String reply : List.of(
+                "primary x other 9:x 9:x/1/1:x,y 500 0 eligible",
+                "candidate x other 9:x - 0 1 eligible",
+                "primary x - " + Epoch.NONE + " - 500 1 eligible",
+                "primary b g 1:b 1:b/9/0:b 500 0 eligible")) {
+            for (Voter.Relation relation : Voter.Relation.values()) {
+                assertEquals(Voter.Decision.REFUSE, voter.meet("elsewhere:1", Greeting.parse(reply), relation), reply);
+                assertEquals(Voter.Decision.REFUSE, voter.meet("elsewhere:1", null, relation));
+            }
+        }
+        assertEquals(before, voter.state());
+        voter.leaveGroup();
+        assertEquals(Voter.Decision.FOLLOW, voter.meet("elsewhere:1", null, Voter.Relation.UNKNOWN));
+    }
+
+    @Test
+    void replicaInNoGroupIsNotPromotedOnceItHasLostItsLink() {
+        start(0, VoterState.NONE.encode());
+        leader.stop();
+        voter.meet(
+                "primary:1", Greeting.parse("primary x - " + Epoch.NONE + " - 500 1 eligible"), Voter.Relation.PREFIX);
+        assertFalse(voter.mayLackCommittedWrites(1, true));
+        assertTrue(voter.mayLackCommittedWrites(1, false));
+        assertFalse(voter.mayLackCommittedWrites(0, false));
+        voter.meet("redis:1", null, Voter.Relation.PREFIX);
+        assertFalse(voter.mayLackCommittedWrites(1, false));
     }
 
     @Test

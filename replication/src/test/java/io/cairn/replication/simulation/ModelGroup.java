@@ -55,6 +55,7 @@ final class ModelGroup {
         Membership membership = nodes.get(0).voter.state().membership();
         Set<String> ids = nodes.stream().map(ModelNode::id).collect(Collectors.toSet());
         return membership != null
+                && ids.size() == nodes.size()
                 && membership.previous() == null
                 && membership.current().acks() == acks
                 && membership.current().members().equals(ids)
@@ -86,6 +87,11 @@ final class ModelGroup {
             committed.addAll(primary.wal.subList(committed.size(), offset));
         }
         committedByEpoch.merge(primary.voter.report().adopted(), offset, Math::max);
+    }
+
+    /** The number of entries that were committed in an epoch or before it. */
+    int committedIn(Epoch epoch) {
+        return committedByEpoch.headMap(epoch, true).values().stream().reduce(0, Math::max);
     }
 
     /** Checks that each primary has what was committed in its epoch and in earlier ones. */

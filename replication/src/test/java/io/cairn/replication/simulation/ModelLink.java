@@ -78,7 +78,7 @@ final class ModelLink {
             primary.feeds.add(this);
             Greeting reply = primary.greet(Greeting.parse(greeting.encode()), replica);
             List<Integer> history = List.copyOf(primary.wal);
-            down.send(() -> meet(greeting.report(), reply, history));
+            down.send(() -> meet(greeting, reply, history));
         });
     }
 
@@ -104,12 +104,17 @@ final class ModelLink {
         }
     }
 
-    private void meet(Report hello, Greeting reply, List<Integer> history) {
+    private void meet(Greeting hello, Greeting reply, List<Integer> history) {
         int common = replica.commonPrefix(history);
         Voter.Relation relation = common == replica.wal.size() ? Voter.Relation.PREFIX : Voter.Relation.DIVERGED;
-        if (replica.voter.meet(address, reply, relation) != Voter.Decision.FOLLOW) {
+        Report before = replica.voter.report();
+        if (replica.voter.meet(address, reply, primary.isStranger ? Voter.Relation.UNKNOWN : relation)
+                != Voter.Decision.FOLLOW) {
             close();
             return;
+        }
+        if (primary.isStranger && before.isMember()) {
+            throw new ModelGroup.LostWrite("member " + replica.port + " follows a stranger" + group);
         }
         if (!replica.wal.isEmpty() && world.random().nextInt(20) == 0 && group.mayDamage()) {
             replica.voter.forgetProgress(); // a full resync from an old snapshot
@@ -121,7 +126,7 @@ final class ModelLink {
         up.send(() -> psync(hello, position));
     }
 
-    private void psync(Report hello, int position) {
+    private void psync(Greeting hello, int position) {
         boolean isLeading = primary.leader.phase() == Leader.Phase.LEADING;
         if (!isLeading && !primary.isLinkUp()) {
             close();
@@ -151,14 +156,14 @@ final class ModelLink {
         if (follower != null && sent == primary.wal.size() && latest != null && !latest.equals(announced)) {
             announced = latest;
             down.send(() -> {
-                epoch = replica.voter.adopt(address, latest) ? latest.adopted() : null;
+                epoch = replica.voter.adopt(latest) ? latest.adopted() : null;
                 confirmed = -1;
                 tick();
             });
-            if (!isCaughtUp) {
-                isCaughtUp = true;
-                leader.caughtUp(follower);
-            }
+        }
+        if (follower != null && sent == primary.wal.size() && !isCaughtUp) {
+            isCaughtUp = true;
+            leader.caughtUp(follower);
         }
     }
 

@@ -29,6 +29,7 @@ final class ModelNode implements LocalNode, Leader.Host {
     ModelNode source; // null on a primary
     boolean isUp;
     boolean isAvailable;
+    boolean isStranger; // it has nothing to do with the group
     Eligibility eligibility = Eligibility.ELIGIBLE;
 
     private final ModelGroup group;
@@ -51,6 +52,11 @@ final class ModelNode implements LocalNode, Leader.Host {
     // ---- life cycle
 
     void start() {
+        start(group.acks);
+    }
+
+    /** Starts with the given N in its configuration. */
+    void start(int acks) {
         isUp = true;
         durable = wal.size();
         voter = new Voter(this, stored);
@@ -58,7 +64,7 @@ final class ModelNode implements LocalNode, Leader.Host {
         if (group.isCluster) {
             leader.departed(group.departed::contains);
         }
-        leader.require(group.acks);
+        leader.require(acks);
         if (source == null) {
             leader.start();
         }
@@ -98,11 +104,17 @@ final class ModelNode implements LocalNode, Leader.Host {
     }
 
     void restore(Copy copy) {
+        restoreBlocks(copy);
+        stored = stored.withLostTail();
+    }
+
+    /** Restores a copy that the node cannot recognize as one. */
+    void restoreBlocks(Copy copy) {
         crash();
         truncate(0);
         id = copy.id();
         wal.addAll(copy.wal());
-        stored = copy.state().withLostTail();
+        stored = copy.state();
     }
 
     void empty() {
@@ -158,7 +170,7 @@ final class ModelNode implements LocalNode, Leader.Host {
     Greeting greet(Greeting greeting, ModelNode from) {
         Greeting reply = leader.greet(greeting, new Address("", from.port));
         Greeting.Role role = isLinkUp() ? Greeting.Role.REPLICA : Greeting.Role.DISCONNECTED;
-        return reply != null ? reply : new Greeting(role, voter.report());
+        return reply != null ? reply : voter.greeting(role);
     }
 
     boolean isLinkUp() {
@@ -198,6 +210,42 @@ final class ModelNode implements LocalNode, Leader.Host {
     @Override
     public long millis() {
         return world.millis();
+    }
+
+    @Override
+    public boolean rename() {
+        if (!group.isCluster) {
+            id = newId();
+        }
+        return !group.isCluster;
+    }
+
+    @Override
+    public String shard() {
+        return group.isCluster ? "shard" : null;
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return wal.isEmpty();
+    }
+
+    @Override
+    public boolean isUnassigned() {
+        return false;
+    }
+
+    @Override
+    public void required(int acks) {
+        if (acks == 0 && leader.phase() != Leader.Phase.STOPPED && !isStranger) {
+            if (leader.phase() != Leader.Phase.LEADING
+                    || commonPrefix(group.committed)
+                            < group.committedIn(voter.report().adopted())) {
+                throw new ModelGroup.LostWrite("node " + port + " stops waiting for replicas" + group);
+            }
+            Leader lowered = leader;
+            world.after(0, () -> lowered.require(group.acks)); // the operator corrects the configuration
+        }
     }
 
     @Override

@@ -23,7 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /**
- * Simulates the failover protocol with partitions, crashes, lost tails, emptied and restored directories, added and
+ * Simulates the failover protocol with partitions, crashes, lost tails, emptied, restored and cloned directories,
+ * outdated configuration files, overrides, unrelated primaries, added and
  * removed replicas, and changes of N. Any node is promoted at any time and any node is pointed at any other, which
  * covers whatever Sentinel, FAILOVER, FAILOVER ABORT or an operator does. Everything committed must be in the history
  * of every later primary, and once the faults stop, writes must be committed again.
@@ -123,10 +124,11 @@ class QuorumSimulationTest {
 
     private void fault(ModelNode node) throws InterruptedException {
         if (!node.isUp) {
-            node.start();
+            boolean isOutdated = node.voter.report().isMember() && random.nextInt(4) == 0;
+            node.start(isOutdated ? 0 : group.acks);
             return;
         }
-        switch (random.nextInt(16)) {
+        switch (random.nextInt(17)) {
             case 0 -> node.crash();
             case 1 -> losePower(node);
             case 2 -> group.blocked.add(List.of(node.port, any().port));
@@ -147,6 +149,7 @@ class QuorumSimulationTest {
             }
             case 11 -> node.disconnectReplicas("a connection was lost");
             case 12 -> backups.put(node, node.copy());
+            case 13 -> pointAtStranger(node);
             default -> {
                 ModelNode primary = heal();
                 run(1500);
@@ -157,6 +160,69 @@ class QuorumSimulationTest {
         }
     }
 
+    /** Points a member at a primary with other data, as an outdated configuration file or a mistake does. */
+    private void pointAtStranger(ModelNode node) throws InterruptedException {
+        ModelNode source = node.source;
+        if (source == null || !node.voter.report().isMember()) {
+            return;
+        }
+        ModelNode stranger = new ModelNode(group, world, nextPort++);
+        stranger.isStranger = true;
+        stranger.wal.add(nextEntry++);
+        stranger.start(random.nextInt(2));
+        node.follow(stranger);
+        run(500);
+        node.follow(source);
+        stranger.crash();
+    }
+
+    /** Starts another replica from a block-level copy of a running node. */
+    private void startClone(ModelNode primary, ModelNode original) throws InterruptedException {
+        if (group.isCluster || group.nodes.size() == MAX_NODES || !group.mayDamage()) {
+            return;
+        }
+        ModelNode.Copy copy = original.copy();
+        run(random.nextInt(500));
+        ModelNode clone = add(primary);
+        clone.restoreBlocks(copy);
+        clone.start();
+        run(6000);
+        assertTrue(group.isSettled(), () -> "the clone has joined as a new member" + group);
+    }
+
+    /** Empties the primary while a replica is down, and overrides the election. The others have every write. */
+    private void override(ModelNode primary, ModelNode absent) throws InterruptedException {
+        if (group.isCluster || absent == primary || group.nodes.size() < 3 || !group.mayDamage()) {
+            return;
+        }
+        world.run(2000);
+        absent.crash();
+        primary.empty();
+        primary.start();
+        run(3000);
+        if (random.nextBoolean()) {
+            primary.leader.force();
+        } else if (primary.leader.phase() == Leader.Phase.ELECTING) {
+            primary.leader.require(0);
+            primary.leader.require(group.acks);
+        }
+        run(3000);
+        absent.start();
+        run(4000);
+    }
+
+    /** The primary returns with an empty directory at another address, and the replicas are pointed at that. */
+    private void replacePrimaryElsewhere(ModelNode primary) throws InterruptedException {
+        if (group.isCluster || !group.mayDamage()) {
+            return;
+        }
+        primary.crash();
+        group.nodes.remove(primary);
+        ModelNode successor = add(null);
+        group.nodes.stream().filter(node -> node != successor).forEach(node -> node.follow(successor));
+        awaitNewcomer();
+    }
+
     private void losePower(ModelNode node) {
         if (group.mayDamage()) {
             node.losePower();
@@ -165,7 +231,7 @@ class QuorumSimulationTest {
 
     private void promote(ModelNode node) {
         if (!group.isCluster || node.voter.state().group() != null) {
-            node.promote(holdsElections ? node.leader::start : node.leader::startByForce);
+            node.promote(holdsElections ? node.leader::start : () -> node.leader.startByForce(List.of()));
         }
     }
 
@@ -206,7 +272,7 @@ class QuorumSimulationTest {
     /** Starts a change that the faults which follow can interrupt. */
     private void reconfigure(ModelNode primary, ModelNode node) throws InterruptedException {
         int size = group.nodes.size();
-        switch (random.nextInt(6)) {
+        switch (random.nextInt(9)) {
             case 0 -> {
                 if (size < MAX_NODES && group.mayDamage()) {
                     add(primary);
@@ -234,6 +300,9 @@ class QuorumSimulationTest {
                     node.restore(backup);
                 }
             }
+            case 5 -> startClone(primary, node);
+            case 6 -> override(primary, node);
+            case 7 -> replacePrimaryElsewhere(primary);
             default -> losePower(node);
         }
     }
@@ -279,6 +348,7 @@ class QuorumSimulationTest {
     private ModelNode heal() {
         group.blocked.clear();
         group.nodes.stream().filter(node -> !node.isUp).forEach(ModelNode::start);
+        group.nodes.forEach(node -> node.leader.require(group.acks));
         ModelNode chosen = any();
         ModelNode primary = random.nextBoolean() && chosen.source != null && group.nodes.contains(chosen.source)
                 ? chosen.source

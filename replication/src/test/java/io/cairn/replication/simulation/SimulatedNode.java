@@ -106,7 +106,7 @@ final class SimulatedNode {
                 chosen.newId(),
                 Limits.DEFAULT);
         engine = Engine.open(options, commands, SnapshotSource.NONE);
-        engine.context().committed().require(acks);
+
         if (followedPort == 0) {
             engine.beginHistory();
         }

@@ -142,8 +142,7 @@ public final class Server implements AutoCloseable {
         replication = new ReplicationService(
                 engine, executor, configuration, this::port, waiters, pause, sessions, counters, tls);
         if (cluster != null) {
-            ClusterControl node = cluster.control();
-            replication.nodeId(() -> node.topology().myself().id());
+            replication.inCluster(cluster::place);
         }
         saves = new SaveCommands(engine, dump);
         savePoints = new SavePoints(configuration, saves);
@@ -342,6 +341,7 @@ public final class Server implements AutoCloseable {
         backups.start(); // before old WAL segments can be deleted
         engine.janitor().period(counters.activity::periodMillis);
         counters.activity.whenNoted(engine.janitor()::wake);
+        replication.open();
         engine.start();
         replication.start();
         if (cluster != null) {

@@ -177,8 +177,6 @@ public final class EngineSettings {
     public void follow(Engine engine) {
         EngineContext context = engine.context();
         configuration.follow(Directives.LAZY_EXPIRE, value -> context.lazyExpire(value.equals("yes")));
-        configuration.follow(
-                Directives.MIN_REPLICAS_TO_ACK, value -> context.committed().require(replicasToAck(value)));
         configuration.follow(Directives.IMPORT_MODE, value -> context.importMode(value.equals("yes")));
         for (Directive eviction : new Directive[] {
             Directives.MAXMEMORY,

@@ -62,8 +62,10 @@ final class CommandTableIT {
         Map<String, String> mine = ours();
         mine.remove("rename-asking"); // Cairn nodes send it each other
         mine.keySet()
-                .removeIf(name ->
-                        name.equals("backup") || name.equals("scrub") || name.startsWith("replcheck")); // only in Cairn
+                .removeIf(name -> name.equals("backup")
+                        || name.equals("quorum")
+                        || name.equals("scrub")
+                        || name.startsWith("replcheck")); // only in Cairn
         mine.remove("cluster|syncslots"); // takes the connection over: neither in transactions nor from scripts
         mine.keySet().removeAll(Set.of("cluster|replicate", "script|debug")); // take the further arguments of Valkey
         mine.keySet().removeAll(Set.of("cluster|shards", "cluster|slots")); // not available while loading

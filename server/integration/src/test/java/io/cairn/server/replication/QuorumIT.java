@@ -3,10 +3,13 @@ package io.cairn.server.replication;
 import static io.cairn.snapshot.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.LiveCopy;
 import io.cairn.server.differential.Peer;
+import io.cairn.server.support.RunningServer;
+import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.RespClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +20,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the failover protocol between servers outside a cluster: who counts, promotions, and lost tails. */
 class QuorumIT {
@@ -167,10 +172,147 @@ class QuorumIT {
         replica.awaitInfo("link_refused_reason:");
         awaitValue(replica, "1");
 
-        replica.promote(); // the operator's way to discard the data
+        assertTrue(replica.text("INFO", "health").contains("QUORUM LEAVE"));
+        replica.promote();
         replica.follow(primary);
+        replica.awaitInfo("link_refused_reason:");
+        awaitValue(replica, "1");
+
+        assertEquals("OK", replica.call("QUORUM", "LEAVE"));
         replica.awaitInfo("master_link_status:up");
         assertEquals(0L, replica.call("DBSIZE"));
+    }
+
+    @Test
+    void emptiedPrimaryRecoversAtAnotherAddressButAnUnrelatedOneDoesNot() throws Exception {
+        RestartableNode primary = node(1).start();
+        RestartableNode replica = node(1).startAsReplicaOf(primary);
+        primary.awaitCounting(1);
+        write(primary, "1");
+        primary.stop();
+
+        RestartableNode unrelated = node(1).start("--min-replicas-to-ack", "0");
+        write(unrelated, "unrelated");
+        unrelated.stop();
+        replica.follow(unrelated.start());
+        replica.awaitInfo("link_refused_reason:");
+        awaitValue(replica, "1");
+        assertTrue(unrelated.text("INFO", "health").contains("code=reads_held"));
+        unrelated.call("CONFIG", "SET", "min-replicas-to-ack", "0");
+        assertEquals("unrelated", unrelated.text("GET", "key"));
+
+        RestartableNode elsewhere = node(1).start();
+        replica.follow(elsewhere);
+        elsewhere.awaitCounting(1);
+        assertEquals("1", elsewhere.text("GET", "key"));
+    }
+
+    @Test
+    void outdatedConfigurationDoesNotOverruleTheGroup() throws Exception {
+        RestartableNode first = node(1).start();
+        RestartableNode second = node(1).startAsReplicaOf(first);
+        RestartableNode third = node(1).startAsReplicaOf(first);
+        first.awaitCounting(2);
+        second.awaitInfo("quorum_members:3");
+        first.stop();
+        second.promote();
+        third.follow(second);
+        second.awaitCounting(1);
+        write(second, "1");
+        second.stop();
+
+        first.start("--min-replicas-to-ack", "0");
+        assertEquals(NOREPLICAS, first.call("SET", "key", "refused"));
+        third.follow(first);
+        await(
+                "the former primary has fetched the write and lowered N",
+                () -> !first.info().contains("quorum_state"));
+        assertEquals("1", first.text("GET", "key"));
+        awaitValue(third, "1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void overrideKeepsTheDataOfConnectedMembers(boolean lowersN) throws Exception {
+        RestartableNode primary = node(1).start();
+        RestartableNode connected = node(1).startAsReplicaOf(primary);
+        RestartableNode absent = node(1).startAsReplicaOf(primary);
+        primary.awaitCounting(2);
+        assertTrue(primary.call("QUORUM", "FORCE") instanceof RespClient.Failure);
+        String absentId = absent.field("repl_node_id");
+        absent.stop();
+        write(primary, "1");
+        primary.awaitInfo("quorum_failover_lacks:" + absentId);
+        assertTrue(primary.text("INFO", "health").contains("code=failover_impossible"));
+
+        primary.stop();
+        primary.directory(path.resolve("empty"));
+        primary.start().awaitInfo("quorum_state:electing", absentId, "quorum_holds_reads:1");
+        assertTrue(primary.text("INFO", "health").contains("ready:0"));
+        if (lowersN) {
+            primary.call("CONFIG", "SET", "min-replicas-to-ack", "0");
+            primary.call("CONFIG", "SET", "min-replicas-to-ack", "1");
+        } else {
+            assertEquals("OK", primary.call("QUORUM", "FORCE"));
+        }
+        primary.awaitCounting(1);
+        assertEquals("1", primary.text("GET", "key"));
+        awaitValue(connected, "1");
+        awaitValue(absent.startAsReplicaOf(primary), "1");
+        primary.awaitCounting(2);
+    }
+
+    @Test
+    void replicaThatMissedTheSwitchFetchesInsteadOfFoundingAGroup() throws Exception {
+        RestartableNode primary = node(0).start();
+        RestartableNode current = node(1).startAsReplicaOf(primary);
+        RestartableNode away = node(1).startAsReplicaOf(primary);
+        write(primary, "1");
+        awaitValue(away, "1");
+        away.stop();
+        primary.call("CONFIG", "SET", "min-replicas-to-ack", "1");
+        primary.awaitCounting(1);
+        write(primary, "2");
+        primary.stop();
+
+        assertEquals("0", away.startAsReplicaOf(primary).field("slave_priority"));
+        away.promote();
+        current.follow(away);
+        away.awaitCounting(1);
+        assertEquals("2", away.text("GET", "key"));
+    }
+
+    @Test
+    void cloneOfARunningReplicaJoinsAsANewNode() throws Exception {
+        RestartableNode primary = node(1).start();
+        RestartableNode original = node(1).startAsReplicaOf(primary);
+        primary.awaitCounting(1);
+        write(primary, "1");
+        String id = original.field("repl_node_id");
+        RestartableNode clone = node(1);
+        LiveCopy.take(original.directory(), clone.directory());
+        Files.delete(clone.directory().resolve("quorum.id")); // a block-level clone has the same inode
+        Files.createLink(
+                clone.directory().resolve("quorum.id"), original.directory().resolve("quorum.id"));
+
+        clone.startAsReplicaOf(primary);
+        primary.awaitInfo("quorum_members:3", "counting_replicas:2");
+        assertEquals(id, original.field("repl_node_id"));
+        assertNotEquals(id, clone.field("repl_node_id"));
+    }
+
+    @Test
+    void newClusterNodeAcceptsFunctionsUntilItHasSlots() throws Exception {
+        try (RunningServer server = RunningServer.clusterNode("--min-replicas-to-ack", "1");
+                RespClient client = new RespClient(server.port())) {
+            assertEquals(List.of(), client.list("FUNCTION", "LIST"));
+            client.succeed(
+                    "FUNCTION", "LOAD", "#!lua name=library\nredis.register_function('one', function() return 1 end)");
+            assertEquals(1, client.list("FUNCTION", "LIST").size());
+            client.succeed("CLUSTER", "ADDSLOTSRANGE", 0, 16383);
+            Await.awaitInfo(client, "quorum_state:no_replicas");
+            assertEquals(NOREPLICAS, client.call("FUNCTION", "FLUSH"));
+        }
     }
 
     @Test

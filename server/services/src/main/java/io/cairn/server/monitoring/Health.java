@@ -29,6 +29,7 @@ record Health(List<Problem> problems) {
             "loading",
             "storage_failure",
             "cluster_down",
+            "reads_held",
             "link_down",
             "replica_disk_too_small",
             "replica_synchronizes",
@@ -217,6 +218,13 @@ record Health(List<Problem> problems) {
                         "This replica has no link to its primary " + primary + ", so its data may be stale.",
                         "Check that the primary is running and reachable, and see the server log.");
             }
+            if (snapshot.has("link_refused_reason")) {
+                critical(
+                        found,
+                        "primary_refused",
+                        "This replica refuses its primary " + primary + ".",
+                        "The reason is that " + snapshot.text("link_refused_reason") + ".");
+            }
         }
         long old = snapshot.number("apply_lag_millis") / 1000;
         if (old >= STALE_SECONDS && snapshot.text("apply_stopped_reason").isEmpty()) {
@@ -277,13 +285,27 @@ record Health(List<Problem> problems) {
                     "Writes are rejected because too few replicas can acknowledge them ("
                             + snapshot.number("counting_replicas") + " available, " + snapshot.number("quorum_acks")
                             + " required).",
-                    "Reconnect the replicas, or lower min-replicas-to-ack. INFO replication shows why a connected replica does not count.");
+                    "Reconnect the replicas, or lower min-replicas-to-ack. INFO replication shows why a connected replica does not count. If members are gone for good, run QUORUM FORCE.");
         } else if (!state.isEmpty() && !state.equals("ok")) {
             critical(
                     found,
                     "quorum_pending",
                     "Writes are rejected until this primary has confirmed with its replicas that it has all acknowledged writes.",
-                    "This is normal for a moment after a restart or a promotion. If it persists, start the nodes in the INFO field quorum_waits_for.");
+                    "This is normal for a moment after a restart or a promotion. If it persists, start the nodes in the INFO field quorum_waits_for. If they are gone for good, run QUORUM FORCE.");
+        } else if (snapshot.has("quorum_failover_lacks")) {
+            warning(
+                    found,
+                    "failover_impossible",
+                    "If this primary failed now, no successor could be elected without the members "
+                            + snapshot.text("quorum_failover_lacks") + ".",
+                    "Start them, or attach a new replica in their place.");
+        }
+        if (snapshot.number("quorum_holds_reads") == 1) {
+            critical(
+                    found,
+                    "reads_held",
+                    "All reads wait until replicas have confirmed this primary's data.",
+                    "Connect the replicas, or lower min-replicas-to-ack.");
         }
     }
 

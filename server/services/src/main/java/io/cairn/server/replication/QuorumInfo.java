@@ -30,7 +30,7 @@ final class QuorumInfo {
 
     /** The priority that a replica reports to Sentinel. */
     long priority(long configured) {
-        return replication.voter().mayLackCommittedWrites(committed.required()) ? 0 : configured;
+        return replication.mayLackCommittedWrites() ? 0 : configured;
     }
 
     /** Adds to the line of a replica whether it counts. */
@@ -76,6 +76,12 @@ final class QuorumInfo {
                 replication.feeds().all().stream()
                         .filter(feed -> feed.eligibility() == Eligibility.ELIGIBLE)
                         .count());
+        fields.add(
+                "quorum_holds_reads",
+                replication.isFetching() || !status.isAvailable() && committed.holdsAllReads() ? 1 : 0);
+        if (!status.missedInFailover().isEmpty()) {
+            fields.add("quorum_failover_lacks", String.join(",", status.missedInFailover()));
+        }
         if (!status.awaited().isEmpty()) {
             fields.add("quorum_waits_for", String.join(",", status.awaited()));
         }

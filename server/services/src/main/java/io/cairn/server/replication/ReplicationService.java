@@ -17,6 +17,7 @@ import io.cairn.server.config.BackupDirectives;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.server.config.EngineSettings;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.execution.Pause;
 import io.cairn.server.info.InfoSection;
@@ -59,7 +60,7 @@ public final class ReplicationService implements AutoCloseable {
     private final RoleRules rules;
     private final ReplicaCatchUp lastWrites;
     private final ReplicaChecks checks;
-    private volatile Supplier<@Nullable String> nodeId = () -> null;
+    private volatile Supplier<QuorumSettings.@Nullable InCluster> cluster = () -> null;
     private final Waiters waiters;
 
     /**
@@ -105,7 +106,8 @@ public final class ReplicationService implements AutoCloseable {
                 this::quorumSettings,
                 this::primaryChanged);
         configuration.follow(
-                Directives.MIN_REPLICAS_TO_ACK, value -> replication.leader().require(Integer.parseInt(value)));
+                Directives.MIN_REPLICAS_TO_ACK,
+                value -> replication.leader().require(new EngineSettings(configuration).replicasToAck(value)));
         threads = snapshots;
         failover = new Failover(engine, replication, on -> hold(pause, on), snapshots);
         rules = new RoleRules(engine, replication, configuration);
@@ -133,9 +135,13 @@ public final class ReplicationService implements AutoCloseable {
         };
     }
 
-    /** Starts replicating from the configured primary. If there is none, a former replica is promoted. */
-    public void start() throws IOException {
+    /** Reads the stored quorum state. Call it before the engine starts its background work. */
+    public void open() throws IOException {
         replication.open();
+    }
+
+    /** Starts replicating from the configured primary. If there is none, a former replica is promoted. */
+    public void start() {
         if (!withPrimary(replication::resume)) {
             replication.promote();
         }
@@ -171,7 +177,7 @@ public final class ReplicationService implements AutoCloseable {
                 configuration.isYes(Directives.REPL_DISKLESS),
                 configuration.number(Directives.REPL_LOG_MAX),
                 (int) configuration.number(Directives.DATABASES),
-                nodeId.get(),
+                nodeId(),
                 configuration.isYes(BackupDirectives.BACKUP_FOLLOWER),
                 configuration.number(Directives.REPL_FULL_SYNC_RATE),
                 configuration.number(Directives.REPL_FULL_SYNC_RETENTION) * 1000,
@@ -183,7 +189,7 @@ public final class ReplicationService implements AutoCloseable {
         long lagMillis = configuration.number(Directives.MIN_REPLICAS_LAG) * 1000;
         // An idle replica is heard once per second, and Redis too allows for the rest of the last second.
         return new QuorumSettings(
-                nodeId.get(), eligibility(), lagMillis == 0 ? timeoutMillis : lagMillis + 999, timeoutMillis);
+                cluster.get(), eligibility(), lagMillis == 0 ? timeoutMillis : lagMillis + 999, timeoutMillis);
     }
 
     private Eligibility eligibility() {
@@ -198,9 +204,14 @@ public final class ReplicationService implements AutoCloseable {
                 : Eligibility.ELIGIBLE;
     }
 
-    /** Sets the source of this node's cluster node ID. */
-    public void nodeId(Supplier<@Nullable String> id) {
-        nodeId = id;
+    /** Sets the source of this node's place in the cluster. */
+    public void inCluster(Supplier<QuorumSettings.@Nullable InCluster> place) {
+        cluster = place;
+    }
+
+    private @Nullable String nodeId() {
+        QuorumSettings.InCluster place = cluster.get();
+        return place == null ? null : place.nodeId();
     }
 
     private static @Nullable String nullIfEmpty(String text) {
@@ -218,6 +229,7 @@ public final class ReplicationService implements AutoCloseable {
                         counters.replicationOutputBytes)
                 .commands());
         commands.addAll(new WaitCommands(engine, replication).commands());
+        commands.add(new QuorumCommand(replication).command());
         commands.addAll(new RoleCommands(engine, replication).commands());
         commands.addAll(
                 new FailoverCommand(engine, failover, replication, configuration.isYes(ClusterDirectives.ENABLED))

@@ -72,7 +72,7 @@ public final class ClusterMachine {
         guard = new ElectionGuard(members, ports, messenger, shard);
         election = new Election(members, ports, messenger, role, manualFailover, guard);
         migration = new ReplicaMigration(members, ports, role);
-        operator = new Operator(members, ports, messenger, role, claims, manualFailover);
+        operator = new Operator(members, ports, messenger, role, claims, manualFailover, guard);
         describeMyself(); // Clients may ask for the address before the first tick.
     }
 

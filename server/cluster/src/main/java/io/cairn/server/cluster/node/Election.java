@@ -128,7 +128,7 @@ final class Election {
     /** Returns the grounds for a promotion, or null if this replica may not request votes yet. */
     private @Nullable Promotion grounds(Member former, boolean manual) {
         if (manual && manualFailover.mode() == ManualFailover.Mode.FORCED) {
-            return Promotion.Unelected.FORCED;
+            return guard.forced(former);
         }
         boolean isCoordinated = manual && manualFailover.mode() == ManualFailover.Mode.COORDINATED;
         return isCoordinated || !guard.applies() ? Promotion.Unelected.PLAIN : guard.check(former);

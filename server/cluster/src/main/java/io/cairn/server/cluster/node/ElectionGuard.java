@@ -55,6 +55,13 @@ final class ElectionGuard {
         return awaited;
     }
 
+    /** Returns the grounds for a promotion that the operator forces. */
+    Promotion forced(Member former) {
+        return new Promotion.Forced(shard.recent().stream()
+                .filter(other -> !other.node().equals(former.id()))
+                .toList());
+    }
+
     /** Ends the candidacy. */
     void end() {
         shard.withdraw();

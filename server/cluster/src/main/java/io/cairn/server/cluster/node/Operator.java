@@ -30,6 +30,7 @@ final class Operator {
     private final Role role;
     private final SlotClaims claims;
     private final ManualFailover manualFailover;
+    private final ElectionGuard guard;
 
     Operator(
             Members members,
@@ -37,7 +38,9 @@ final class Operator {
             Messenger messenger,
             Role role,
             SlotClaims claims,
-            ManualFailover manualFailover) {
+            ManualFailover manualFailover,
+            ElectionGuard guard) {
+        this.guard = guard;
         this.members = members;
         this.ports = ports;
         this.messenger = messenger;
@@ -114,7 +117,7 @@ final class Operator {
                 "Master is down or failed, please use CLUSTER FAILOVER FORCE");
         if (way == Failover.TAKEOVER) {
             manualFailover.end();
-            role.lead(Promotion.Unelected.FORCED, () -> {
+            role.lead(guard.forced(former), () -> {
                 if (myself.primary() == former) {
                     members.currentEpoch(members.currentEpoch() + 1);
                     role.replace(former, members.currentEpoch());

@@ -18,6 +18,13 @@ public sealed interface Promotion {
     record Elected(Epoch epoch, List<Report> reports) implements Promotion {}
 
     /**
+     * The operator accepts the loss of the writes that none of these reachable nodes has.
+     *
+     * <p><i>Immutable.</i>
+     */
+    record Forced(List<Report> reports) implements Promotion {}
+
+    /**
      * A promotion without a fenced quorum.
      *
      * <p><i>Immutable.</i>
@@ -25,8 +32,7 @@ public sealed interface Promotion {
     enum Unelected implements Promotion {
         /** Before it serves clients, the new primary fences its replicas and fetches any writes that it lacks. */
         PLAIN,
-        /** The operator accepts that acknowledged writes may be lost. */
-        FORCED,
+
         /** The node leaves its shard, and discards the shard's epoch and membership. */
         DETACHED
     }

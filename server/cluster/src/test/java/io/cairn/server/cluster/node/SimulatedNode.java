@@ -461,7 +461,7 @@ final class SimulatedNode implements NodePorts {
 
     @Override
     public boolean mayLackCommittedWrites() {
-        return world.appliesElectionRule && replication.voter.mayLackCommittedWrites(world.acks);
+        return world.appliesElectionRule && replication.mayLackCommittedWrites();
     }
 
     @Override

@@ -29,7 +29,7 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
         final SimulatedNode primary;
         final Leader leader;
         final Follower follower;
-        final Epoch epoch;
+        Epoch epoch;
         long heardMillis;
         boolean isClosed;
 
@@ -55,12 +55,14 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
     private @Nullable Feed link;
     private boolean isAvailable;
     private int committed;
-    Voter voter = new Voter(this, stored);
-    Leader leader = new Leader(voter, this);
+    Voter voter;
+    Leader leader;
 
     SimulatedReplication(SimulatedWorld world, SimulatedNode node) {
         this.world = world;
         this.node = node;
+        voter = new Voter(this, stored);
+        leader = new Leader(voter, this);
     }
 
     /** Starts a new process from the stored state. */
@@ -99,11 +101,17 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
         disconnect();
         if (promotion instanceof Promotion.Elected elected) {
             leader.start(elected.epoch(), elected.reports());
-        } else if (promotion == Promotion.Unelected.FORCED || !world.appliesElectionRule) {
-            leader.startByForce();
+        } else if (promotion instanceof Promotion.Forced forced) {
+            leader.startByForce(forced.reports());
+        } else if (!world.appliesElectionRule) {
+            leader.startByForce(List.of());
         } else {
             leader.start();
         }
+    }
+
+    boolean mayLackCommittedWrites() {
+        return voter.mayLackCommittedWrites(world.acks, link != null);
     }
 
     boolean isAvailable() {
@@ -160,7 +168,7 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
         if (voter.meet(source.ip(), reply, relation) == Voter.Decision.FOLLOW) {
             log.subList(common, log.size()).clear();
             synced = Math.min(synced, common);
-            Follower follower = source.replication.leader.attach(voter.report());
+            Follower follower = source.replication.leader.attach(voter.greeting(source.ip()));
             link = new Feed(source, follower, reply.report().adopted());
             link.heardMillis = world.nowMillis();
             source.replication.feeds.add(link);
@@ -188,7 +196,8 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
         if (log.size() == all.size()) {
             feed.leader.caughtUp(feed.follower);
             if (announcement != null) {
-                voter.adopt(feed.primary.ip(), announcement);
+                voter.adopt(announcement);
+                feed.epoch = announcement.adopted();
             }
         }
         feed.acknowledged = voter.acknowledgeable(feed.epoch);
@@ -229,6 +238,29 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
     public long millis() {
         return world.nowMillis();
     }
+
+    @Override
+    public boolean rename() {
+        return false;
+    }
+
+    @Override
+    public String shard() {
+        return node.topology().myself().shardId();
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return node.log().isEmpty();
+    }
+
+    @Override
+    public boolean isUnassigned() {
+        return false;
+    }
+
+    @Override
+    public void required(int acks) {}
 
     @Override
     public String newId() {

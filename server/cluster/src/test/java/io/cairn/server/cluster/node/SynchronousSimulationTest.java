@@ -267,7 +267,7 @@ class SynchronousSimulationTest {
         }
     }
 
-    /** Replaces a replica with a new node. */
+    /** Replaces a replica with a new node. The dead one may not be forgotten in time, and the primary may fail. */
     private void replace(SimulatedNode node) {
         SimulatedNode primary = primaryOf(node);
         if (primary == node) {
@@ -276,11 +276,24 @@ class SynchronousSimulationTest {
         String former = node.id();
         node.replace();
         run(100);
-        world.nodes.forEach(other -> operate(other, operator -> operator.forget(former)));
+        Runnable forget = () -> world.nodes.forEach(other -> operate(other, operator -> operator.forget(former)));
+        boolean forgetsFirst = world.random.nextBoolean();
+        if (forgetsFirst) {
+            forget.run();
+        }
         operate(node, operator -> operator.meet(primary.ip(), primary.port(), primary.port() + 10_000));
         run(4_000);
-        assertNull(SimulatedWorld.run(node, operator -> operator.replicate(primary.id())));
-        run(world.random.nextInt(500));
+        String primaryId = primary.id();
+        if (world.random.nextBoolean()) {
+            crash(primary, false);
+        }
+        assertNull(SimulatedWorld.run(node, operator -> operator.replicate(primaryId)));
+        run(world.random.nextInt(forgetsFirst ? 500 : 20_000));
+        if (!forgetsFirst) {
+            world.restore();
+            run(4_000);
+            forget.run();
+        }
     }
 
     // ---- scenarios
@@ -317,6 +330,34 @@ class SynchronousSimulationTest {
         await("the shard accepts writes", () -> node(6).write(0, world.writes++));
         assertEquals(List.of(), node(3).machine().awaitedNodes());
         recover();
+    }
+
+    @Seeded(runs = 2)
+    void forcedPromotionFetchesFromTheReachableReplica(long seed) {
+        failWhileOnlyNodeSixIsCurrent(seed, 0);
+        node(6).neverFailsOver = true;
+        node(3).neverFailsOver = true;
+        world.heal();
+        run(3_000);
+        assertNull(SimulatedWorld.run(node(3), operator -> operator.failover(Failover.TAKEOVER)));
+        await(
+                "the promotion completes",
+                () -> isPrimary(3) && node(3).replication.leader.hasCompleteWal());
+        world.history.checkPrimary(node(3));
+        recover();
+    }
+
+    @Seeded(runs = 2)
+    void shardFailsOverAfterADeadReplicaWasReplaced(long seed) {
+        create(new Random(seed), 2, 1);
+        node(6).replace();
+        run(100);
+        operate(node(6), operator -> operator.meet(node(0).ip(), node(0).port(), node(0).port() + 10_000));
+        run(4_000);
+        assertNull(SimulatedWorld.run(node(6), operator -> operator.replicate(node(0).id())));
+        run(5_000);
+        node(0).crash();
+        await("a successor accepts writes", () -> node(3).write(0, world.writes++) || node(6).write(0, world.writes++));
     }
 
     @Seeded(runs = 2)

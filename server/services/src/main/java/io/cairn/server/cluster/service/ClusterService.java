@@ -1,6 +1,7 @@
 package io.cairn.server.cluster.service;
 
 import io.cairn.engine.Engine;
+import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.Replication;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Report;
@@ -184,6 +185,12 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         }
     }
 
+    /** Returns this node's place in the cluster. */
+    public QuorumSettings.InCluster place() {
+        Topology now = control.topology();
+        return new QuorumSettings.InCluster(now.myself().id(), now.myself().shardId(), now.votes());
+    }
+
     /** Called once the data is loaded and replication has assumed the configured role. */
     public void loaded() {
         replication.get().leader().departed(id -> control.topology().isOutsideShard(id));
@@ -338,8 +345,8 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private static void promote(Replication node, Promotion promotion) {
         if (promotion instanceof Promotion.Elected elected) {
             node.promote(elected.epoch(), elected.reports());
-        } else if (promotion == Promotion.Unelected.FORCED) {
-            node.promoteByForce();
+        } else if (promotion instanceof Promotion.Forced forced) {
+            node.promoteByForce(forced.reports());
         } else if (promotion == Promotion.Unelected.DETACHED) {
             node.leaveGroup();
             node.promote();
@@ -355,10 +362,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
 
     @Override
     public boolean mayLackCommittedWrites() {
-        return replication
-                .get()
-                .voter()
-                .mayLackCommittedWrites(engine.context().committed().required());
+        return replication.get().mayLackCommittedWrites();
     }
 
     @Override
