@@ -12,7 +12,8 @@ import io.netty.util.IntSupplier;
  * <p><i>Immutable.</i>
  */
 final class YieldingSelectStrategy implements SelectStrategy {
-    private static final int POLLS = 5;
+    /** Beside a CPU-bound thread each yield lasts a whole time slice, so tests that share cores set this to 0. */
+    private static final int POLLS = Integer.getInteger("cairn.idle.polls", 5);
 
     @Override
     @SuppressWarnings("ThreadPriorityCheck") // yield returns immediately if no other thread is runnable
