@@ -151,7 +151,7 @@ public final class EngineNode implements LocalNode {
             recordsBoot &= needsBoot; // before the sync, so that the sync covers every acknowledgement
             try {
                 wal.sync();
-                String stamp = QuorumFile.stampOf(directory);
+                String stamp = QuorumFile.newStamp(directory);
                 new QuorumFile(id, stamp, needsBoot ? bootId() : null, isClosed ? wal.durable() : 0, next)
                         .write(directory);
             } catch (IOException e) {

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -33,14 +34,15 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Immutable.</i>
  *
  * @param node the node's ID outside a cluster
- * @param stamp the inode and change time of the empty file {@code quorum.id}, which a copy of the directory does not
- *     preserve
+ * @param stamp the inode of the empty file {@code quorum.id} and the time at which this file was created, which a copy
+ *     of the directory does not preserve
  * @param bootId the kernel whose page cache may be the only place that holds acknowledged bytes, or null if they are
  *     all synced
  * @param offset the end of the WAL at a clean shutdown, and otherwise 0
  */
 record QuorumFile(String node, String stamp, @Nullable String bootId, long offset, VoterState state) {
     private static final String NAME = "quorum";
+    private static final String TEMPORARY = "quorum.tmp";
     private static final String MARKER = "quorum.id";
     private static final String FORMAT = "cairn-quorum ";
     private static final String VERSION = "1";
@@ -71,20 +73,19 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
         if (lines.size() != 7) {
             throw new IllegalArgumentException("expected 7 lines, found " + lines.size());
         }
-        QuorumFile parsed = new QuorumFile(
+        if (!withChecksum(String.join("\n", lines.subList(0, 6)) + "\n").equals(text)) {
+            throw new IllegalArgumentException("checksum mismatch");
+        }
+        return new QuorumFile(
                 lines.get(1),
                 lines.get(2),
                 lines.get(3).equals(SYNCED) ? null : lines.get(3),
                 Long.parseLong(lines.get(4)),
                 VoterState.parse(lines.get(5)));
-        if (!parsed.encode().equals(text)) {
-            throw new IllegalArgumentException("checksum mismatch");
-        }
-        return parsed;
     }
 
     String encode() {
-        String fields = String.join(
+        return withChecksum(String.join(
                 "\n",
                 FORMAT + VERSION,
                 node,
@@ -92,7 +93,10 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
                 bootId == null ? SYNCED : bootId,
                 Long.toString(offset),
                 state.encode(),
-                "");
+                ""));
+    }
+
+    private static String withChecksum(String fields) {
         CRC32C crc = new CRC32C();
         crc.update(fields.getBytes(StandardCharsets.ISO_8859_1));
         return fields + Long.toHexString(crc.getValue()) + "\n";
@@ -100,13 +104,14 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
 
     /** Replaces the file atomically and durably. */
     void write(Path directory) throws IOException {
-        Path temporary = directory.resolve(NAME + ".tmp");
+        Path temporary = directory.resolve(TEMPORARY);
         try (FileChannel channel = FileChannel.open(
                 temporary, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
             ByteBuffer bytes = StandardCharsets.ISO_8859_1.encode(encode());
             while (bytes.hasRemaining()) {
                 channel.write(bytes);
             }
+            Files.setLastModifiedTime(temporary, time()); // some JDKs report it as the creation time
             channel.force(true);
         }
         Files.move(temporary, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
@@ -114,18 +119,22 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
     }
 
     /**
-     * Whether the marker is the file that the stamp was taken from. A restore creates it again, possibly with the same
-     * inode number, whereas chmod and chown do not.
+     * Whether this is the file that the stamp was made for. After a restore, its content is in a file that was created
+     * later. Changing the mode or the owner affects neither the inode nor the creation time.
      */
     boolean isOriginal(Path directory) throws IOException {
         Path marker = directory.resolve(MARKER);
         if (!Files.exists(marker) || isCopy(directory)) {
             return false;
         }
-        Instant created = Files.readAttributes(marker, BasicFileAttributes.class)
-                .creationTime()
-                .toInstant();
-        return !created.isAfter(Instant.parse(stamp.substring(stamp.indexOf('@') + 1)));
+        FileTime created = Files.readAttributes(directory.resolve(NAME), BasicFileAttributes.class)
+                .creationTime();
+        // Earlier releases recorded the change time of the marker.
+        return created.compareTo(time()) <= 0 || time().equals(Files.getAttribute(marker, "unix:ctime"));
+    }
+
+    private FileTime time() {
+        return FileTime.from(Instant.parse(stamp.substring(stamp.indexOf('@') + 1)));
     }
 
     /** Whether the marker is another file than it was, so that the original directory may still be in use. */
@@ -134,14 +143,15 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
         return Files.exists(marker) && !stamp.startsWith(Files.getAttribute(marker, "unix:ino") + "@");
     }
 
-    /** Returns the stamp of a directory, and creates the marker if it is missing. */
-    static String stampOf(Path directory) throws IOException {
+    /** Creates the file that {@link #write} will fill, and the marker if it is missing, and returns their stamp. */
+    static String newStamp(Path directory) throws IOException {
         Path marker = directory.resolve(MARKER);
         if (!Files.exists(marker)) {
             try (FileChannel channel = FileChannel.open(marker, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
                 channel.force(true);
             }
         }
-        return Files.getAttribute(marker, "unix:ino") + "@" + Files.getAttribute(marker, "unix:ctime");
+        Path next = Files.write(directory.resolve(TEMPORARY), new byte[0]);
+        return Files.getAttribute(marker, "unix:ino") + "@" + Files.getAttribute(next, "unix:ctime");
     }
 }

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
@@ -102,11 +103,29 @@ class EngineNodeTest {
     @Test
     void keepsTheTailWhenPermissionsChange() throws IOException {
         node.close();
-        String stamp = QuorumFile.stampOf(directory);
-        while (stamp.equals(QuorumFile.stampOf(directory))) { // until the change time differs
-            Files.setPosixFilePermissions(directory.resolve("quorum.id"), PosixFilePermissions.fromString("rw-rw----"));
-        }
+        changePermissionsLater();
         assertEquals(STATE, restart("second"));
+    }
+
+    /** Repeats chmod until the file system's clock has advanced. */
+    private void changePermissionsLater() throws IOException {
+        Path file = directory.resolve("quorum");
+        Object before = Files.getAttribute(file, "unix:ctime");
+        while (before.equals(Files.getAttribute(file, "unix:ctime"))) {
+            for (Path each : List.of(file, directory.resolve("quorum.id"))) {
+                Files.setPosixFilePermissions(each, PosixFilePermissions.fromString("rw-rw----"));
+            }
+        }
+    }
+
+    @Test
+    void distrustsADirectoryThatWasOverwrittenWithAnEarlierCopy() throws IOException {
+        Path file = directory.resolve("quorum");
+        byte[] earlier = Files.readAllBytes(file);
+        changePermissionsLater();
+        node.close();
+        Files.write(file, earlier);
+        assertTrue(restart("first").mayHaveLostTail());
     }
 
     @Test

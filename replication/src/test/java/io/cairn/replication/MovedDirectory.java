@@ -11,7 +11,7 @@ public final class MovedDirectory {
     public static void markAsOriginal(Path directory) throws IOException {
         QuorumFile file = QuorumFile.read(directory);
         if (file != null) {
-            new QuorumFile(file.node(), QuorumFile.stampOf(directory), file.bootId(), file.offset(), file.state())
+            new QuorumFile(file.node(), QuorumFile.newStamp(directory), file.bootId(), file.offset(), file.state())
                     .write(directory);
         }
     }

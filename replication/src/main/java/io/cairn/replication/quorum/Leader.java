@@ -376,7 +376,10 @@ public final class Leader {
         LocalNode node = voter.node();
         boolean isKnown = theirs == null ? other.fence().node().equals(node.id()) : theirs.contains(node.id());
         // In a cluster, an empty primary is a new shard.
-        return isKnown || greeting.role() == Greeting.Role.RETURNING || node.isEmpty() && node.shard() == null;
+        return isKnown
+                || Objects.equals(other.group(), voter.state().group())
+                || greeting.role() == Greeting.Role.RETURNING
+                || node.isEmpty() && node.shard() == null;
     }
 
     /** Registers a replica that is about to be sent data, with its greeting. */
@@ -432,6 +435,10 @@ public final class Leader {
         }
         phase = Phase.ELECTING;
         if (copied == null && isForced) {
+            LOG.warn(
+                    "cannot fetch from the most advanced replica, retrying; check masterauth and its address, or stop it"
+                            + " to give up its writes replica={}",
+                    donor);
             candidacy.unreachable(donor);
             donorDeadlineMillis = host.millis() + DONOR_MILLIS;
         } else {
@@ -588,6 +595,7 @@ public final class Leader {
         if (voter.lead(running.group(), first)) {
             enter(Phase.LEADING, null);
             resume(voter.report());
+            hasCompleteWal = true; // also if the membership is from a time with N at 0
             warnOfLowerAcks();
         }
     }

@@ -186,13 +186,16 @@ public final class Voter {
         if (role == Greeting.Role.DISCONNECTED && own.isSynchronous()) {
             return Decision.WAIT;
         }
+        String group = other.group();
+        boolean isSameGroup = own.isSynchronous() && Objects.equals(group, own.group());
+        if (role == Greeting.Role.CANDIDATE && isSameGroup) {
+            return promise(state, other);
+        }
         boolean isRelated = relation != Relation.UNKNOWN && own.offset() > 0 && !hasMoved;
         if (role == Greeting.Role.CANDIDATE && !other.isSynchronous() && own.isSynchronous() && isRelated) {
             relative = address; // the next greeting makes that primary recover from this group
             return wasRelative ? Decision.WAIT : Decision.REPORT;
         }
-        String group = other.group();
-        boolean isSameGroup = own.isSynchronous() && Objects.equals(group, own.group());
         boolean keepsProgress = isSameGroup && continues(other, own, relation);
         if (group == null || !other.isSynchronous()) {
             return isBound && !keepsProgress
@@ -205,7 +208,7 @@ public final class Voter {
         upstream = Upstream.UNKNOWN;
         VoterState joined = isSameGroup ? in(group) : VoterState.NONE.in(group).withShard(node.shard());
         if (role == Greeting.Role.CANDIDATE) {
-            return change(joined.withFence(other.fence())) ? Decision.REPORT : Decision.WAIT;
+            return promise(joined, other);
         }
         isChained = role != Greeting.Role.PRIMARY;
         if (!keepsProgress && (isChained ? isBound : isSameGroup)) {
@@ -217,6 +220,10 @@ public final class Voter {
                         ? (keepsProgress ? joined : joined.withoutProgress()).withFence(other.fence())
                         : joined.withFence(other.adopted()));
         return Decision.FOLLOW;
+    }
+
+    private Decision promise(VoterState joined, Report candidate) {
+        return change(joined.withFence(candidate.fence())) ? Decision.REPORT : Decision.WAIT;
     }
 
     private Decision followWithoutGroup(Upstream primary) {

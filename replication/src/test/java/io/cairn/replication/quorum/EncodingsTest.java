@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the text encodings that nodes exchange and store. */
 class EncodingsTest {
     private static final String GREETING = "returning b g 4:c 3:a/7/1:a,b,c/1:a,b 1000 0 priority_0";
-    private static final String STATE = "g 4:c 3:a/7/1:a,b 1000 1 127.0.0.1:6379";
+    private static final String STATE = "g 4:c 3:a/7/1:a,b 1000 1 shard";
     private static final String ALPHABET = " :/,-019az_\r\n\u00ff";
 
     @Test

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -123,6 +124,33 @@ class FormerVersionIT {
             Files.delete(data.resolve("dump.rdb"));
         }
         requireSound(data);
+    }
+
+    /** The sample has the directories of a primary and its two replicas with 100 keys, after a shutdown. */
+    @Test
+    void quorumGroupResumes() throws IOException {
+        unpack("former/491206d6-quorum-group.zip", directory);
+        try (RunningServer primary = member("primary");
+                RunningServer first = member("first", "--replicaof", "127.0.0.1 " + primary.port());
+                RunningServer second = member("second", "--replicaof", "127.0.0.1 " + primary.port());
+                RespClient client = new RespClient(primary.port())) {
+            awaitText("counting_replicas:2", () -> client.text("INFO", "replication"));
+            client.succeed("SET", "later", "value");
+            assertEquals(2L, client.succeed("WAIT", 2, 0));
+            assertTrue(client.text("INFO", "stats").contains("sync_full:0"));
+            for (RunningServer server : List.of(primary, first, second)) {
+                try (RespClient each = new RespClient(server.port())) {
+                    assertEquals(101L, each.succeed("DBSIZE"));
+                }
+            }
+        }
+    }
+
+    private RunningServer member(String name, String... more) throws IOException {
+        List<String> options = new ArrayList<>(List.of("--min-replicas-to-ack", "1"));
+        options.addAll(List.of("--dir", directory.resolve(name).toString()));
+        options.addAll(List.of(more));
+        return RunningServer.start(options.toArray(String[]::new));
     }
 
     @Test

@@ -114,6 +114,22 @@ class QuorumIT {
     }
 
     @Test
+    void primaryThatRestartsAfterATimeWithoutReplicasResumesItsGroup() throws Exception {
+        RestartableNode primary = node(1).start();
+        RestartableNode replica = node(1).startAsReplicaOf(primary);
+        primary.awaitCounting(1);
+        replica.stop();
+        primary.call("CONFIG", "SET", "min-replicas-to-ack", "0");
+        write(primary, "1");
+        primary.stop();
+
+        replica.startAsReplicaOf(primary.start());
+        primary.awaitCounting(1);
+        assertEquals("1", primary.text("GET", "key"));
+        awaitValue(replica, "1");
+    }
+
+    @Test
     void promotedReplicaFetchesWhatOnlyTheOtherOneHas() throws Exception {
         RestartableNode primary = node(1).start();
         RestartableNode behind = node(1).startAsReplicaOf(primary);

@@ -59,10 +59,11 @@ final class QuorumInfo {
         fields.add(
                 "quorum_acks",
                 membership == null ? committed.required() : membership.current().acks());
+        Leader.Status status = replication.leader().status();
+        int alone = status.phase() == Leader.Phase.LEADING ? 1 : 0;
         fields.add(
                 "quorum_members",
-                membership == null ? 0 : membership.current().members().size());
-        Leader.Status status = replication.leader().status();
+                membership == null ? alone : membership.current().members().size());
         if (status.phase() == Leader.Phase.STOPPED) {
             return;
         }

@@ -116,9 +116,11 @@ class SynchronousFailoverIT {
         // A primary that is reset starts over too, here with a new node ID.
         assertEquals("OK", primary.call("CLUSTER", "RESET", "HARD"));
         String id = primary.call("CLUSTER", "MYID");
-        await("the node founds a new quorum", () -> {
+        await("the node is in no group, and needs no replica while it has no slots", () -> {
             String info = primary.call("INFO", "replication");
-            return info.contains("repl_node_id:" + id) && info.contains("quorum_state:no_replicas");
+            return info.contains("repl_node_id:" + id)
+                    && info.contains("repl_epoch:0")
+                    && info.contains("quorum_state:ok");
         });
     }
 
