@@ -14,7 +14,6 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +27,6 @@ import org.slf4j.LoggerFactory;
  * <p>{@code -Dcairn.rounds=N} runs N rounds.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
-@Tag("production")
 class ClusterFailoverIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterFailoverIT.class);
     private static final int ROUNDS = Integer.getInteger("cairn.rounds", 2);
