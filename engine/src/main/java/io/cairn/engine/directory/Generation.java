@@ -555,9 +555,8 @@ public final class Generation implements Closeable {
                 wal.copyTo(FsDirectory.open(data.wal(made)), position, streamDb, next);
                 Divergence.First differs = keyspace.divergence().first();
                 if (differs != null && differs.offset() < position) { // the replay must make the same decisions
-                    Files.copy(
-                            data.generation(name).resolve(Divergence.FILE),
-                            data.generation(made).resolve(Divergence.FILE));
+                    FsDirectory.open(data.generation(name))
+                            .link(Divergence.FILE, FsDirectory.open(data.generation(made)));
                 }
                 return open(data, options, made);
             }
