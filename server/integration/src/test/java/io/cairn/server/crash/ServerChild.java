@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -36,23 +37,34 @@ final class ServerChild implements AutoCloseable {
     /** Starts one on a data directory, with its messages in {@code log}; it may be told to halt at a step. */
     static ServerChild start(Path directory, Path log, @Nullable Step step, long passage, List<String> directives)
             throws IOException {
-        return start(directory, log, step, passage, CrashChild.Way.HALT, directives);
+        return start(directory, log, step, passage, CrashChild.Way.HALT, directives, Map.of());
     }
 
     /** Starts one of which a thread stands still for ever when it passes a step. */
     static ServerChild stalling(Path directory, Path log, Step step, long passage, List<String> directives)
             throws IOException {
-        return start(directory, log, step, passage, CrashChild.Way.STALL, directives);
+        return start(directory, log, step, passage, CrashChild.Way.STALL, directives, Map.of());
     }
 
     /** Starts one that meets a storage failure when it passes a step. */
     static ServerChild failing(Path directory, Path log, Step step, long passage, List<String> directives)
             throws IOException {
-        return start(directory, log, step, passage, CrashChild.Way.FAIL, directives);
+        return start(directory, log, step, passage, CrashChild.Way.FAIL, directives, Map.of());
+    }
+
+    /** Starts a server whose syncs are recorded for a power loss. */
+    static ServerChild watched(Path directory, Path log, PowerLoss power, List<String> directives) throws IOException {
+        return start(directory, log, null, 0, CrashChild.Way.HALT, directives, power.environment());
     }
 
     private static ServerChild start(
-            Path directory, Path log, @Nullable Step step, long passage, CrashChild.Way way, List<String> directives)
+            Path directory,
+            Path log,
+            @Nullable Step step,
+            long passage,
+            CrashChild.Way way,
+            List<String> directives,
+            Map<String, String> environment)
             throws IOException {
         List<String> flags = new ArrayList<>();
         flags.add("-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
@@ -66,9 +78,10 @@ final class ServerChild implements AutoCloseable {
         arguments.addAll(List.of("--io-threads", "2", "--disk-threads", "2", "--enable-debug-command", "yes"));
         arguments.addAll(List.of("--min-free-disk-bytes", "0", "--save", ""));
         arguments.addAll(directives);
-        Process process = new ProcessBuilder(JavaCommand.of(flags, CrashChild.class.getName(), arguments))
-                .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                .start();
+        ProcessBuilder builder = new ProcessBuilder(JavaCommand.of(flags, CrashChild.class.getName(), arguments))
+                .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
+        builder.environment().putAll(environment);
+        Process process = builder.start();
         BufferedReader out = process.inputReader(StandardCharsets.US_ASCII);
         String line = out.readLine();
         return new ServerChild(process, log, line == null ? -1 : Integer.parseInt(line));

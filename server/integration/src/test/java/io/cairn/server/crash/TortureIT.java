@@ -10,7 +10,6 @@ import io.cairn.engine.keyspace.Step;
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
 import io.cairn.snapshot.peer.RespClient;
-import io.cairn.wal.PowerCut;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,6 +35,7 @@ import org.slf4j.LoggerFactory;
 class TortureIT {
     private static final Logger LOG = LoggerFactory.getLogger(TortureIT.class);
     private static final int LIVES = 4;
+    private static final int POWER_CUT_LIFE = 1; // every run has at least this power cut
     private static final int WRITERS = 2;
     private static final int FAMILIES_DB = 15;
     private static final List<Step> STEPS =
@@ -68,6 +68,7 @@ class TortureIT {
     private List<String> directives = List.of();
     private SplittableRandom random = new SplittableRandom(0);
     private final List<Writer> writers = new ArrayList<>();
+    private final List<PowerLoss> powerLosses = new ArrayList<>();
     private long snapshots;
     private boolean inStep;
 
@@ -93,13 +94,17 @@ class TortureIT {
             writers.add(new Writer(i, random.split()));
         }
         for (int life = 0; life < LIVES; life++) {
-            End end = End.values()[random.nextInt(End.values().length)];
+            End end = life == POWER_CUT_LIFE ? End.POWER_CUT : End.values()[random.nextInt(End.values().length)];
             Errand errand =
                     end == End.FAILED_CALL ? Errand.NONE : Errand.values()[random.nextInt(Errand.values().length)];
             String what = "life " + life + " errand " + errand + " end " + end;
             LOG.info("{} engine={} seed={}", what, engine, seed);
             try {
                 live(errand, end);
+                for (PowerLoss power : powerLosses) {
+                    power.cut(random.split());
+                }
+                powerLosses.clear();
                 settle();
             } catch (AssertionError | IOException | RuntimeException e) {
                 throw new AssertionError(what + ": " + e, e);
@@ -114,7 +119,7 @@ class TortureIT {
         long passage = 1L + random.nextInt(1 << random.nextInt(11));
         try (ServerChild primary = end == End.FAILED_CALL
                 ? ServerChild.failing(primaryData, path.resolve("log"), Step.BEFORE_ROWS, passage, directives)
-                : start(primaryData, step, passage, directives)) {
+                : start(primaryData, end, step, passage, directives)) {
             if (!primary.listened()) {
                 int status = primary.awaitEnd();
                 assertTrue(status == CrashChild.HALTED || end == End.FAILED_CALL, primary.messages());
@@ -122,7 +127,7 @@ class TortureIT {
             }
             List<String> following = new ArrayList<>(directives);
             following.addAll(List.of("--replicaof", "127.0.0.1", Integer.toString(primary.port())));
-            try (ServerChild replica = start(replicaData, null, 0, following)) {
+            try (ServerChild replica = start(replicaData, end, null, 0, following)) {
                 ServerChild last = primary;
                 try {
                     last = write(primary, replica, errand);
@@ -210,9 +215,8 @@ class TortureIT {
 
     private void end(ServerChild server, End end) throws Exception {
         List<Thread> threads = new ArrayList<>();
-        long durable = 0;
         if (end == End.POWER_CUT && server.isAlive()) {
-            durable = awaitDurable(server);
+            awaitDurable(server);
             writers.forEach(Writer::powerMayFail);
             inStep = false; // the replica may have what the primary lost
         }
@@ -236,12 +240,6 @@ class TortureIT {
                 thread.join();
             }
         }
-        if (end == End.POWER_CUT) {
-            Path log = log(primaryData);
-            PowerCut.of(log, durable, random::nextInt);
-            Files.deleteIfExists(
-                    log.resolveSibling("store").resolve("BOOT")); // of which boot the journal of the write buffer is
-        }
     }
 
     private static void shutdown(ServerChild server) throws IOException, InterruptedException {
@@ -252,17 +250,11 @@ class TortureIT {
         }
     }
 
-    private static long awaitDurable(ServerChild server) throws IOException, InterruptedException {
+    private static void awaitDurable(ServerChild server) throws IOException, InterruptedException {
         try (RespClient client = server.connect()) {
             long end = field(client, "wal_end");
             await("all of the log is on disk", () -> field(client, "wal_durable") >= end);
-            return end;
         }
-    }
-
-    private static Path log(Path data) throws IOException {
-        String[] current = Files.readString(data.resolve("CURRENT")).split(" ", -1);
-        return data.resolve(current[2]).resolve("wal");
     }
 
     // ---- what is there then
@@ -286,7 +278,14 @@ class TortureIT {
         return Long.parseLong(matcher.group(1));
     }
 
-    private ServerChild start(Path data, @Nullable Step step, long passage, List<String> with) throws IOException {
+    /** Starts a node. If its life ends with a power cut, both nodes lose what they have not synced. */
+    private ServerChild start(Path data, End end, @Nullable Step step, long passage, List<String> with)
+            throws IOException, InterruptedException {
+        if (end == End.POWER_CUT) {
+            PowerLoss power = PowerLoss.watch(data, path);
+            powerLosses.add(power);
+            return ServerChild.watched(data, path.resolve("log"), power, with);
+        }
         return ServerChild.start(data, path.resolve("log"), step, passage, with);
     }
 
