@@ -17,7 +17,7 @@ class EncodingsTest {
     @Test
     void roundTripsAndIgnoresFieldsOfALaterVersion() {
         assertEquals(GREETING, Greeting.parse(GREETING).encode());
-        assertEquals(GREETING, Greeting.parse(GREETING + " more").encode());
+        assertEquals(GREETING + " run", Greeting.parse(GREETING + " run more").encode());
         assertEquals(STATE, VoterState.parse(STATE).encode());
         assertEquals(VoterState.NONE, VoterState.parse(VoterState.NONE.encode()));
     }
