@@ -208,6 +208,19 @@ public final class BatchNeeds {
     }
 
     /**
+     * Requires everything that a later step could be aborted for, before an effect that cannot be rolled back.
+     *
+     * @throws WouldBlockException if the batch lacks exclusive mode or the whole heap budget; the command must be
+     *     aborted
+     */
+    public void requireNoRetry() {
+        if (givenHeapBytes < maxHeapBytes()) {
+            throw new WouldBlockException(new Heap(maxHeapBytes()));
+        }
+        requireExclusive();
+    }
+
+    /**
      * Reserves heap for a value that is about to be read in full. Event loops never get a reservation, since they
      * should not spend time on large values.
      *

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Declared keys are locked before the script starts. An undeclared key is locked on first access if no other batch
  * holds it. Otherwise the script is rolled back and retried with that key added to its lock set, and after several
  * retries with the locks of all keys. Counting or iterating keys also requires all locks, and FLUSHALL and SWAPDB
- * require exclusive mode.
+ * require exclusive mode. So does MIGRATE, after which the script can be neither retried nor rolled back.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -67,15 +67,37 @@ public final class ScriptCalls implements ScriptedCommands {
         if (entry.is(Flag.OFF_LOOP) && !batch.mayWaitForDisk()) {
             throw WouldBlockException.INSTANCE;
         }
+        if (entry.is(Flag.REMOTE)) {
+            batch.wants().requireNoRetry();
+        }
         lockKeys(batch, session, entry, args);
         long held = batch.wants().heldBytes();
         if (entry.is(Flag.WRITE)) {
             batch.wants().countBrought(args);
             limits.add(Limit.HAS_WRITTEN);
         }
-        Reply reply = calls.runWithin(batch, session, entry, args);
+        if (entry.is(Flag.REMOTE)) {
+            limits.add(Limit.HAS_MIGRATED);
+            session.transaction().scriptHasMigrated(true);
+        }
+        Reply reply = limits.contains(Limit.HAS_MIGRATED)
+                ? runContained(batch, session, entry, args)
+                : calls.runWithin(batch, session, entry, args);
         batch.wants().heldBytes(held); // the script copies the reply to off-heap memory
         return reply;
+    }
+
+    /** Rolls back only this command if it aborts the script, because the earlier ones will be committed. */
+    private Reply runContained(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
+        CommandBatch.Mark mark = batch.mark();
+        try {
+            return calls.runWithin(batch, session, entry, args);
+        } catch (StorageException e) {
+            batch.rollback(mark);
+            throw e;
+        } finally {
+            batch.release(mark);
+        }
     }
 
     /** Looks up the command and checks that the script may call it. A rejection is counted as for a client command. */

@@ -20,6 +20,7 @@ import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Transaction;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -220,10 +221,17 @@ public final class Transactions {
         boolean isIrrevocable = false;
         for (Transaction.Queued queued : transaction.queue()) {
             isIrrevocable |= queued.entry().is(Flag.REMOTE);
+            transaction.scriptHasMigrated(false);
             if (isIrrevocable) {
-                runContained(batch, session, queued, replies);
+                runContained(batch, session, queued, replies, () -> run(batch, session, queued));
+                continue;
+            }
+            Reply reply = runOrAbort(batch, session, queued);
+            isIrrevocable = transaction.scriptHasMigrated();
+            if (isIrrevocable) {
+                runContained(batch, session, queued, replies, () -> reply);
             } else {
-                replies.add(runOrAbort(batch, session, queued));
+                replies.add(reply);
             }
         }
         return replies.all();
@@ -239,17 +247,23 @@ public final class Transactions {
 
     /** Runs a command and turns any failure into its reply, so that the earlier commands are still committed. */
     private void runContained(
-            CommandBatch batch, Session session, Transaction.Queued queued, TransactionReplies replies) {
+            CommandBatch batch,
+            Session session,
+            Transaction.Queued queued,
+            TransactionReplies replies,
+            Supplier<Reply> command) {
         CommandBatch.Mark mark = batch.mark();
         try {
-            Reply reply = run(batch, session, queued);
+            Reply reply = command.get();
             if (TransactionReplies.isStatus(reply)) {
                 replies.addUnreserved(reply);
             } else {
                 replies.add(reply);
             }
         } catch (StorageException | CommandException e) {
-            batch.rollback(mark);
+            if (!session.transaction().scriptHasMigrated()) {
+                batch.rollback(mark);
+            }
             replies.addUnreserved(Failures.reply(e, queued.entry().command().name(), session.id()));
         }
         batch.release(mark);

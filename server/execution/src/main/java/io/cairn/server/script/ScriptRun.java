@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A run is one atomic unit of its batch. It can be rolled back at any point and retried on a thread that may wait.
  * For the same reason SCRIPT KILL works even after the script has written, because no client has seen its writes.
+ * The exception is a script that has called MIGRATE: it can be aborted, but its writes are committed.
  *
  * <p>A script in exclusive mode (after FLUSHALL or SWAPDB) blocks all clients, including one that would kill it, so it
  * is aborted when it would count as busy. A script that only holds the locks of all keys is not. No script delays a
@@ -154,6 +155,11 @@ final class ScriptRun {
         return abandoned;
     }
 
+    /** Whether it has called MIGRATE, after which an abort keeps its writes. */
+    boolean hasMigrated() {
+        return limits.contains(ScriptedCommands.Limit.HAS_MIGRATED);
+    }
+
     /** Whether it comes from the append-only file of a Redis before 7.0. */
     boolean isReplayed() {
         return batch.mode().isStreaming();
@@ -178,7 +184,8 @@ final class ScriptRun {
             abandoned = killedError();
         } else if (abandoned == null && batch.context().isPreempted() && nanos() > GRACE_NANOS) {
             abandoned = CommandException.abortingTransaction(
-                    "ERR script aborted and rolled back because of a role change or shutdown script: " + name);
+                    "ERR script aborted" + (hasMigrated() ? "" : " and rolled back")
+                            + " because of a role change or shutdown script: " + name);
         } else if (abandoned == null && batch.isExclusive() && isLong(busyMillis.getAsLong())) {
             abandoned = CommandException.abortingTransaction(
                     "ERR exclusive script aborted after busy-reply-threshold milliseconds script: " + name);

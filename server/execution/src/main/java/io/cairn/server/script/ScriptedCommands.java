@@ -22,6 +22,8 @@ public interface ScriptedCommands {
          * It has called a write command, so later writes must not be rejected because the server's state has changed.
          */
         HAS_WRITTEN,
+        /** It has called MIGRATE, so its writes must be committed even if it is aborted. */
+        HAS_MIGRATED,
         /** It may use keys of several slots. */
         CROSS_SLOTS
     }

@@ -1,9 +1,11 @@
 package io.cairn.server.script;
 
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
+import io.cairn.server.command.Failures;
 import io.cairn.server.command.MayWrite;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.functions.FunctionEngine;
@@ -195,6 +197,11 @@ public final class Scripts {
             return interpreters.with(work);
         } catch (WouldBlockException e) {
             throw run.unlessKilled(e); // it has left its interpreter, so it can no longer be killed
+        } catch (StorageException | CommandException e) {
+            if (!run.hasMigrated()) {
+                throw e;
+            }
+            return Failures.reply(e, run.name(), session.id()); // a rollback would leave the keys on both servers
         } finally {
             session.scriptProtocol(0);
             session.db(db);

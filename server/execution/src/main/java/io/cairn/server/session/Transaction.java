@@ -39,6 +39,7 @@ public final class Transaction {
     private boolean open;
     private boolean aborted;
     private boolean running;
+    private boolean scriptHasMigrated;
 
     Transaction() {}
 
@@ -55,6 +56,16 @@ public final class Transaction {
     /** Whether EXEC is running the queue. */
     public boolean isRunning() {
         return running;
+    }
+
+    /** Whether the command that EXEC is running is a script that has called MIGRATE, and so must be committed. */
+    public boolean scriptHasMigrated() {
+        return scriptHasMigrated;
+    }
+
+    /** Sets {@link #scriptHasMigrated()}. */
+    public void scriptHasMigrated(boolean now) {
+        scriptHasMigrated = now;
     }
 
     /** Sets whether EXEC is running the queue. */

@@ -388,6 +388,44 @@ final class HeapBudgetIT {
     }
 
     @Test
+    void aScriptCommitsItsMigrationWhenItIsAborted() throws IOException {
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
+                RunningServer other = RunningServer.inMemory();
+                RawClient client = server.connect();
+                RawClient target = other.connect()) {
+            String migrate =
+                    "assert(redis.call('MIGRATE', '127.0.0.1', " + other.port() + ", KEYS[1], 0, 60000).ok == 'OK') ";
+            String overflow = "for i = 1, 100000 do redis.call('SET', ARGV[1] .. i, i) end";
+            client.call("CONFIG", "SET", "busy-reply-threshold", "600000");
+            client.call("MSET", "a", "1", "b", "1", "c", "1", "d", "1");
+            client.call("SET", "large", VALUE);
+
+            String needsMore = "redis.call('SWAPDB', 1, 2) return #redis.call('GET', 'large')";
+            assertEquals(":" + VALUE.length() + "\r\n", client.call("EVAL", migrate + needsMore, "1", "a"));
+
+            String reply = client.call("EVAL", migrate + overflow, "1", "b", "kept");
+            assertTrue(reply.startsWith("-ERR write batch too large"), reply);
+
+            client.call("MULTI");
+            client.call("EVAL", migrate, "1", "c");
+            client.call("EVAL", overflow, "0", "discarded");
+            client.call("EXEC");
+
+            client.call("CONFIG", "SET", "busy-reply-threshold", "1000");
+            client.call("MULTI");
+            client.call("EVAL", migrate + "while true do end", "1", "d");
+            client.call("SET", "last", "1");
+            assertLinesMatch(
+                    List.of("*2", "-ERR exclusive script aborted.*", "+OK"),
+                    client.call("EXEC").lines().toList());
+
+            assertEquals(":4\r\n", target.call("EXISTS", "a", "b", "c", "d"));
+            assertEquals(":0\r\n", client.call("EXISTS", "a", "b", "c", "d", "discarded1"));
+            assertEquals(":2\r\n", client.call("EXISTS", "kept1", "last"));
+        }
+    }
+
+    @Test
     void aSaveStartsOnceHoweverOftenItsTransactionBegins() throws IOException {
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient client = server.connect()) {
