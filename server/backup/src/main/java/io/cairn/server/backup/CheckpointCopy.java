@@ -3,6 +3,7 @@ package io.cairn.server.backup;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.Corruption;
 import io.cairn.wal.Wal;
 import io.cairn.wal.time.Stopwatch;
 import java.io.Closeable;
@@ -54,6 +55,8 @@ final class CheckpointCopy {
         if (wal == null) {
             throw new IOException("a base backup needs the WAL, and this server runs with wal no: use SAVE");
         }
+        // A full resync may replace the store during the backup, and the new store reuses file names.
+        Corruption corruption = engine.keyspace().store().corruption();
         try (Checkpoint checkpoint = engine.checkpoint()) {
             long now = engine.clock().wallMillis();
             long recordMillis = wal.millisAt(checkpoint.state().offset());
@@ -61,8 +64,8 @@ final class CheckpointCopy {
             Manifest.Lineage lineage = placement.of(checkpoint);
             Closeable protection = destination.beginBase(lineage.sequence(), wanted);
             try {
-                Manifest base =
-                        Manifest.of(checkpoint, now, recordMillis, lineage, version, copy(checkpoint, destination));
+                Manifest base = Manifest.of(
+                        checkpoint, now, recordMillis, lineage, version, copy(checkpoint, destination, corruption));
                 destination.requireStored(base);
                 Path manifest = workDir.resolve("manifest");
                 DurableFiles.write(manifest, base.text());
@@ -89,12 +92,13 @@ final class CheckpointCopy {
         }
     }
 
-    private List<Manifest.RowFile> copy(Checkpoint checkpoint, Destination destination) throws IOException {
+    private List<Manifest.RowFile> copy(Checkpoint checkpoint, Destination destination, Corruption corruption)
+            throws IOException {
         List<Manifest.RowFile> files = new ArrayList<>();
         for (Path file : checkpoint.files()) {
             Manifest.RowFile rows = new Manifest.RowFile(
                     String.valueOf(file.getFileName()), Sums.of(ArchiveFile.local(file), this::read), Files.size(file));
-            verify(file, rows);
+            verify(file, rows, corruption);
             if (!destination.has(rows)) {
                 destination.put(file, Archive.rowsName(rows.sum()), wanted);
                 read((int) Math.min(Integer.MAX_VALUE, rows.bytes()));
@@ -108,10 +112,11 @@ final class CheckpointCopy {
      * Follows the SHA-256, so that it covers the bytes that were hashed. A file that the destination already has is
      * verified too, because an earlier release may have stored it.
      */
-    private void verify(Path file, Manifest.RowFile rows) throws IOException {
+    private void verify(Path file, Manifest.RowFile rows, Corruption corruption) throws IOException {
         try {
             Checkpoint.verify(file, rows.name());
         } catch (CorruptStoreException e) {
+            corruption.report(rows.name(), String.valueOf(e.getMessage()));
             throw new IOException(
                     "the server's data file " + rows.name() + " is corrupt (" + e.getMessage() + ")"
                             + CorruptStoreException.ADVICE,

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.backup.tool.ToolRun;
 import io.cairn.server.support.RunningServer;
+import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.RespClient;
 import io.cairn.snapshot.peer.S3Server;
 import java.io.IOException;
@@ -82,6 +83,8 @@ final class DataFilesIT {
             Path file = find(server.directory(), name);
             flipAByte(file);
             assertFails("data file " + name + " is corrupt", "take", archive(), "-p", server.port());
+            Await.awaitText("code=corrupt_data", () -> client.text("INFO", "health"));
+            Await.awaitInfo(client, "corrupt_detail:" + name);
             ToolRun.succeed("verify", archive());
 
             archiveWithoutVerifying(base, file);
