@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * 2^bits keys on average. A draw picks a landmark and an index below {@link #LONGEST} times that average, and returns
  * the key at that index in the interval; if the interval is too short, it draws again. Every key is thus equally
  * likely, except in longer intervals, which occur once in ten million. The last measured length of each interval is
- * remembered, so most indexes that are too high are rejected without a read.
+ * remembered, so most indexes that are too high are rejected without a read. Landmarks become sparser whenever
+ * their number or their total length exceeds a limit.
  *
  * <p>Keys that existed before the first draw are found by one full scan, of which each draw does a part
  * ({@link #learn}).
@@ -38,6 +39,8 @@ public final class KeySample implements RowChanges.Visitor {
 
     private static final int MIN_BITS = 3;
     private static final int LANDMARKS_MAX = 1 << 16;
+    private static final long LANDMARK_BYTES_MAX = 4 << 20;
+    private static final int MAX_BITS = 24;
     private static final int UNKNOWN = -1;
 
     /** The number of consecutive failed draws after which nearly all keys must have been deleted. */
@@ -51,7 +54,9 @@ public final class KeySample implements RowChanges.Visitor {
     private final List<byte[]> keys = new ArrayList<>(); // index 0 is the start of the namespace
     private int[] lengths = new int[64]; // interval length per landmark, or UNKNOWN
     private final Map<ByteBuffer, Integer> indexes = new HashMap<>();
+    private long landmarkBytes;
     private volatile int bits = MIN_BITS;
+    private volatile int longNameBits; // the part of bits that is due to the limit on bytes
 
     private final ReentrantLock scanning = new ReentrantLock();
     private volatile byte @Nullable [] scannedTo; // null once the scan is complete
@@ -79,7 +84,8 @@ public final class KeySample implements RowChanges.Visitor {
      * needed.
      */
     public boolean isFor(int space, long count) {
-        return namespace == space && bits < bitsFor(count) + MIN_BITS;
+        boolean hasEnoughKeys = longNameBits == 0 || count >> (bits - MIN_BITS) > 0;
+        return namespace == space && hasEnoughKeys && bits - longNameBits < bitsFor(count) + MIN_BITS;
     }
 
     /** Whether this sample belongs to the namespace. */
@@ -177,6 +183,10 @@ public final class KeySample implements RowChanges.Visitor {
         if (keys.size() > LANDMARKS_MAX) {
             thinOut();
         }
+        while (landmarkBytes > LANDMARK_BYTES_MAX && bits < MAX_BITS) {
+            longNameBits++;
+            thinOut();
+        }
     }
 
     private void add(byte[] fullKey, int length) {
@@ -185,6 +195,7 @@ public final class KeySample implements RowChanges.Visitor {
             lengths = Arrays.copyOf(lengths, 2 * position);
         }
         keys.add(fullKey);
+        landmarkBytes += fullKey.length;
         lengths[position] = length;
         indexes.put(ByteBuffer.wrap(fullKey), position);
     }
@@ -196,6 +207,7 @@ public final class KeySample implements RowChanges.Visitor {
         List<byte[]> all = new ArrayList<>(keys.subList(1, keys.size()));
         keys.subList(1, keys.size()).clear();
         indexes.clear();
+        landmarkBytes = 0;
         lengths[0] = UNKNOWN;
         for (byte[] key : all) {
             if (isLandmark(hash(key), more)) {
@@ -207,6 +219,7 @@ public final class KeySample implements RowChanges.Visitor {
     private synchronized void delete(byte[] fullKey) {
         Integer position = indexes.remove(ByteBuffer.wrap(fullKey));
         if (position != null) {
+            landmarkBytes -= fullKey.length;
             int last = keys.size() - 1;
             byte[] moved = keys.remove(last);
             if (position != last) {
@@ -215,6 +228,11 @@ public final class KeySample implements RowChanges.Visitor {
                 indexes.put(ByteBuffer.wrap(moved), position);
             }
         }
+    }
+
+    /** The total length of the landmarks. */
+    synchronized long landmarkBytes() {
+        return landmarkBytes;
     }
 
     private static int hash(byte[] fullKey) {
