@@ -50,6 +50,12 @@ class EngineSettingsTest {
     }
 
     @Test
+    void warnsAboutCachesAboveTheMemoryBudget() {
+        assertTrue(warnings("--rocksdb-block-cache-bytes", "8000gb").contains("the server may run out of memory"));
+        assertEquals("", warnings("--rocksdb-block-cache-bytes", "8mb", "--rocksdb-row-cache-bytes", "8mb"));
+    }
+
+    @Test
     void warnsAboutOverriddenRocksDbOptions() {
         assertEquals(
                 "rocksdb-database-options atomic_flush has no effect: Cairn sets this option itself",

@@ -100,13 +100,14 @@ public final class EngineSettings {
         return Math.min(configured, budget.blockCacheBytes() + budget.rowCacheBytes());
     }
 
-    /** One line for each setting of the engine that is not honoured. Invalid settings are left to {@link #options}. */
+    /** One line for each setting of the engine that is unsafe or not honoured. Invalid settings are left to {@link #options}. */
     public List<String> warnings() {
         List<String> lines = new ArrayList<>();
         clamping().ifPresent(lines::add);
         if (isInMemory()) {
             return lines;
         }
+        oversizedCaches().ifPresent(lines::add);
         for (Directive directive : List.of(Directives.ROCKS_DATABASE_OPTIONS, Directives.ROCKS_FAMILY_OPTIONS)) {
             try {
                 for (String name : new OptionString(configuration.text(directive)).overridden()) {
@@ -126,6 +127,21 @@ public final class EngineSettings {
                     ? Optional.empty()
                     : Optional.of("maxmemory is clamped to " + (effective >> 20) + " MB to fit "
                             + (isInMemory() ? "the heap" : "the memory budget") + ": raise memory-budget to use more");
+        } catch (ConfigException e) {
+            LOG.debug("an invalid memory budget is reported when the engine is opened", e);
+            return Optional.empty();
+        }
+    }
+
+    private Optional<String> oversizedCaches() {
+        try {
+            MemoryBudget budget = budget();
+            long share = budget.blockCacheBytes() + budget.rowCacheBytes();
+            long rows = Math.min(number(Directives.ROCKS_ROW_CACHE), RocksOptions.maxRowCacheBytes());
+            return number(Directives.ROCKS_BLOCK_CACHE) <= share - rows
+                    ? Optional.empty()
+                    : Optional.of("rocksdb-block-cache-bytes and rocksdb-row-cache-bytes exceed the " + (share >> 20)
+                            + " MB that the memory budget has for caches: the server may run out of memory");
         } catch (ConfigException e) {
             LOG.debug("an invalid memory budget is reported when the engine is opened", e);
             return Optional.empty();
