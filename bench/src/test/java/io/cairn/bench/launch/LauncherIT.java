@@ -47,6 +47,28 @@ class LauncherIT {
     }
 
     @Test
+    void buildsAgainAfterAKilledBuild() throws Exception {
+        String script = """
+                CAIRN_ROOT=$PWD CAIRN_NO_BUILD=
+                . "$0"
+                say() { :; }
+                die() { exit 1; }
+                find_jdk() { :; }
+                mvn() { echo partial >target/a.jar; kill -KILL $BASHPID; }
+                (build_jar a target/a.jar)
+                cat target/a.jar
+                mvn() { echo complete >target/a.jar; }
+                build_jar a target/a.jar
+                mvn() { echo unnecessary >target/a.jar; }
+                build_jar a target/a.jar
+                cat target/a.jar
+                """;
+        Result result = run(
+                dir, Map.of(), "bash", "-c", script, ROOT.resolve("bin/.build").toString());
+        assertEquals(List.of("partial", "complete"), result.output().lines().toList(), result.errors());
+    }
+
+    @Test
     void takesTheVariablesOfTheJvmIntoAccount() throws Exception {
         Result started = server(Map.of("JAVA_TOOL_OPTIONS", "-XX:+UseG1GC"), "--version");
         assertEquals(0, started.status(), started.toString());
