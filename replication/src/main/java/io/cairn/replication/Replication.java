@@ -136,6 +136,11 @@ public final class Replication {
         return current != null && current.state() != LinkState.CONNECTED;
     }
 
+    /** Whether a data file of this node is known to be corrupt. */
+    public boolean isCorrupt() {
+        return !engine.keyspace().store().corruption().files().isEmpty();
+    }
+
     /**
      * Implements REPLICAOF host port. Returns false if that node is already the primary, unless its last snapshot was
      * rejected. Requests a full resync if the stream contained a command that cannot be applied here, or one that
@@ -145,7 +150,7 @@ public final class Replication {
         ReplicaLink current = link;
         boolean forceFullResync = engine.applier().stopped() != null
                 || engine.keyspace().divergence().first() != null
-                || !engine.keyspace().store().corruption().files().isEmpty();
+                || isCorrupt();
         if (!forceFullResync && current != null && current.isTo(host, port) && current.rejection() == null) {
             return false;
         }

@@ -3,14 +3,19 @@ package io.cairn.server.crash;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.server.cli.Cairn;
 import io.cairn.server.support.RunningServer;
 import io.cairn.server.tool.Console;
 import io.cairn.snapshot.peer.Await;
+import io.cairn.snapshot.peer.FreePort;
 import io.cairn.snapshot.peer.RespClient;
 import java.io.ByteArrayOutputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -23,6 +28,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Executes the runbooks for a corrupt file: the resync of a replica, and the salvage of a single node. */
 final class CorruptionIT {
@@ -57,20 +64,25 @@ final class CorruptionIT {
     /** Flips a bit in every file with the suffix that contains the middle of a value. */
     private static void corrupt(Path root, String suffix, String value) throws IOException {
         int flipped = 0;
-        try (Stream<Path> files = Files.walk(root)) {
-            for (Path file :
-                    files.filter(each -> each.toString().endsWith(suffix)).toList()) {
-                int at = Files.readString(file, ISO_8859_1).indexOf(value.substring(50, 70));
-                if (at >= 0) {
-                    try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
-                        bytes.seek(at);
-                        bytes.write(value.charAt(50) ^ 1);
-                    }
-                    flipped++;
+        for (Path file : files(root.toFile(), suffix).toList()) {
+            int at = Files.readString(file, ISO_8859_1).indexOf(value.substring(50, 70));
+            if (at >= 0) {
+                try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
+                    bytes.seek(at);
+                    bytes.write(value.charAt(50) ^ 1);
                 }
+                flipped++;
             }
         }
         assertTrue(flipped > 0, "no file has the value");
+    }
+
+    /** Unlike {@link Files#walk}, it tolerates the temporary files that a running server deletes. */
+    private static Stream<Path> files(File root, String suffix) {
+        File[] children = root.listFiles();
+        return children == null
+                ? Stream.of(root.toPath()).filter(file -> file.toString().endsWith(suffix))
+                : Stream.of(children).flatMap(child -> files(child, suffix));
     }
 
     private static void copy(Path from, Path to) throws IOException {
@@ -104,16 +116,111 @@ final class CorruptionIT {
                 assertTrue(client.call("GET", key(500)) instanceof RespClient.Failure);
                 Await.awaitText("severity=critical,code=corrupt_data", () -> client.text("INFO", "health"));
                 assertEquals(3, cairn("status", "-p", replica.port()), out::toString);
+                assertEquals("2147483647", priority(client));
+                client.succeed("CONFIG", "SET", "replica-priority", 0);
+                assertEquals("0", priority(client));
+                client.succeed("CONFIG", "SET", "replica-priority", 7);
 
                 client.succeed("REPLICAOF", "127.0.0.1", primary.port());
                 Await.awaitText("corrupt_files:0", () -> client.text("INFO", "persistence"));
                 Await.awaitInStep(writer, client);
                 assertEquals(values.get(500), client.text("GET", key(500)));
+                assertEquals("7", priority(client));
             }
 
             corrupt(primary.directory(), ".log", values.get(500));
             assertEquals("Background scrub started", writer.text("SCRUB"));
             Await.awaitText("severity=warning,code=corrupt_wal", () -> writer.text("INFO", "health"));
+        }
+    }
+
+    private static String priority(RespClient replica) throws IOException {
+        return Await.field(replica.text("INFO", "replication"), "slave_priority");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "1"})
+    void repairsAReplicaWhoseWritesACompactionHasStopped(String acks) throws IOException {
+        try (RunningServer primary =
+                        RunningServer.start("--min-replicas-to-ack", acks, "--min-replicas-ack-timeout", "600000");
+                RespClient writer = new RespClient(primary.port())) {
+            String[] options = {
+                "--dir",
+                directory.toString(),
+                "--replicaof",
+                "127.0.0.1 " + primary.port(),
+                "--min-replicas-to-ack",
+                acks,
+                "--rocksdb-family-options",
+                "level0_file_num_compaction_trigger=1"
+            };
+            List<String> values;
+            try (RunningServer replica = RunningServer.start(options);
+                    RespClient client = new RespClient(replica.port())) {
+                Await.awaitInStep(writer, client);
+                awaitWrite(writer, key(0));
+                values = fill(writer);
+                Await.awaitInStep(writer, client);
+            }
+            corrupt(directory, ".sst", values.get(500));
+            try (RunningServer replica = RunningServer.start(options);
+                    RespClient client = new RespClient(replica.port())) {
+                // The first flush starts the compaction, and a later one finds that RocksDB has stopped.
+                assertThrows(
+                        CorruptStoreException.class,
+                        () -> Await.await("a flush fails", () -> {
+                            awaitWrite(writer, key(0));
+                            Await.awaitInStep(writer, client);
+                            replica.context().keyspace().store().flush();
+                            return false;
+                        }));
+                Await.await("writes stop", () -> replica.context().failure() != null);
+                Await.awaitText("code=corrupt_data", () -> client.text("INFO", "health"));
+
+                assertEquals("OK", client.text("REPLICAOF", "127.0.0.1", primary.port()));
+                Await.awaitInfo(client, "link_full_resyncs:1");
+                awaitWrite(writer, "later");
+                Await.awaitInStep(writer, client);
+                assertEquals(values.get(500), client.text("GET", key(500)));
+                assertEquals("v", client.text("GET", "later"));
+                assertNull(replica.context().failure());
+                Await.awaitInfo(client, "corrupt_files:0");
+            }
+        }
+    }
+
+    /** Repeats a write until the primary has enough replicas to accept it. */
+    private static void awaitWrite(RespClient writer, String key) throws IOException {
+        Await.await("a write is accepted", () -> !(writer.call("SET", key, "v") instanceof RespClient.Failure));
+    }
+
+    @Test
+    void repairsAReplicaOfAClusterWithOneCommand() throws IOException {
+        String bus = Integer.toString(FreePort.find());
+        try (RunningServer primary = RunningServer.clusterNode("--min-replicas-to-ack", "1", "--cluster-port", bus);
+                RunningServer replica = RunningServer.clusterNode("--min-replicas-to-ack", "1");
+                RespClient writer = new RespClient(primary.port());
+                RespClient client = new RespClient(replica.port())) {
+            String id = writer.text("CLUSTER", "MYID");
+            writer.succeed("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+            client.succeed("CLUSTER", "MEET", "127.0.0.1", primary.port(), bus);
+            Await.awaitText(id, () -> client.text("CLUSTER", "NODES"));
+            client.succeed("CLUSTER", "REPLICATE", id);
+            awaitWrite(writer, "foo");
+            String value = text(200);
+            writer.succeed("SET", "foo", value);
+            Await.awaitInStep(writer, client);
+            replica.context().keyspace().store().flush();
+            corrupt(replica.directory(), ".sst", value);
+            Await.await("a scrub starts", () -> !(client.call("SCRUB") instanceof RespClient.Failure));
+            Await.awaitInfo(client, "corrupt_files:1");
+
+            client.succeed("CLUSTER", "REPLICATE", id);
+            Await.awaitInfo(client, "corrupt_files:0");
+            awaitWrite(writer, "later");
+            Await.awaitInStep(writer, client);
+            client.succeed("READONLY");
+            assertEquals(value, client.text("GET", "foo"));
         }
     }
 

@@ -28,9 +28,12 @@ final class QuorumInfo {
         this.committed = engine.context().committed();
     }
 
-    /** The priority that a replica reports to Sentinel. */
+    /** The priority that a replica reports to Sentinel. A corrupt replica is the last resort. */
     long priority(long configured) {
-        return replication.mayLackCommittedWrites() ? 0 : configured;
+        if (configured == 0 || replication.mayLackCommittedWrites()) {
+            return 0;
+        }
+        return replication.isCorrupt() ? Integer.MAX_VALUE : configured;
     }
 
     /** Adds to the line of a replica whether it counts. */

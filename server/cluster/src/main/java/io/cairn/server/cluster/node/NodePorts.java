@@ -81,6 +81,9 @@ public interface NodePorts {
     /** Returns whether this replica may lack committed writes, for example because it has never reached its primary. */
     boolean mayLackCommittedWrites();
 
+    /** Returns whether a data file of this node is known to be corrupt. */
+    boolean isCorrupt();
+
     /** Durably stops acknowledging the primaries of earlier epochs. Afterwards {@link #report} shows the result. */
     void fence(Epoch epoch, Runnable fenced);
 

@@ -102,6 +102,8 @@ final class Operator {
         if (myself.primary() != primary) {
             manualFailover.end();
             role.follow(primary);
+        } else {
+            role.followAgain();
         }
     }
 

@@ -68,6 +68,12 @@ final class Role {
         }
     }
 
+    /** Repeats the request to replicate, which starts a full resync if the data is corrupt or has diverged. */
+    void followAgain() {
+        followed = "";
+        followData();
+    }
+
     private void followAddress() {
         Member primary = members.myself().primary();
         if (primary != null && !primary.ip().isEmpty() && !primary.is(NodeFlag.NO_ADDRESS)) {

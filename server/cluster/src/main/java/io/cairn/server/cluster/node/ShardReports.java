@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.node;
 
+import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.Report;
@@ -98,8 +99,26 @@ final class ShardReports {
         }
         sent = members.replicated;
         if (!to.isEmpty()) {
-            messenger.shardState(own, own.fence().equals(candidacy), to);
+            messenger.shardState(announced(own), own.fence().equals(candidacy), to);
         }
+    }
+
+    /**
+     * A corrupt replica tells the others that it does not fail over, so that they stand and fetch its writes instead of
+     * yielding to it. It still counts towards the quorum, and stands itself if nobody else does.
+     */
+    private Report announced(Report own) {
+        if (!ports.isCorrupt() || own.eligibility() != Eligibility.ELIGIBLE) {
+            return own;
+        }
+        return new Report(
+                own.node(),
+                own.group(),
+                own.fence(),
+                own.membership(),
+                own.offset(),
+                own.mayHaveLostTail(),
+                Eligibility.NO_FAILOVER);
     }
 
     void received(Member sender, ShardState state) {

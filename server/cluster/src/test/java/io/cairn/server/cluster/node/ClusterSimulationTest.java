@@ -78,6 +78,26 @@ class ClusterSimulationTest {
         world.requireWell();
     }
 
+    @Seeded(runs = 3)
+    void aCorruptReplicaIsElectedOnlyIfNoIntactOneIsLeft(long seed) {
+        SimulatedWorld world = peaceful(seed, 3, 9);
+        SimulatedNode intact = world.nodes.get(3);
+        SimulatedNode corrupt = world.nodes.get(6);
+        corrupt.isCorrupt = true;
+        world.sides[intact.number] = 1;
+        assertTrue(world.nodes.get(0).write(0, world.writes++));
+        world.run(500, () -> {});
+        assertTrue(corrupt.offset() > intact.offset(), "the corrupt replica is ahead");
+        world.nodes.get(0).crash();
+        world.heal();
+        world.run(15_000, () -> assertTrue(!isPrimary(corrupt), "the corrupt replica waits"));
+        assertTrue(isPrimary(intact), "the intact replica has taken over");
+
+        intact.crash();
+        world.run(15_000, () -> {});
+        assertTrue(isPrimary(corrupt), "the corrupt replica is the last resort");
+    }
+
     /** That it needs a moment to find the others is no partition. */
     @Seeded(runs = 5)
     void aPrimaryThatStartsAgainServesAfterTwoSeconds(long seed) {

@@ -79,6 +79,9 @@ final class SimulatedNode implements NodePorts {
     /** The value of {@code cluster-replica-no-failover}. */
     boolean neverFailsOver;
 
+    /** Whether a data file is corrupt. */
+    boolean isCorrupt;
+
     /** How long the disk takes at most. */
     int slowMillis = 5;
 
@@ -462,6 +465,11 @@ final class SimulatedNode implements NodePorts {
     @Override
     public boolean mayLackCommittedWrites() {
         return world.appliesElectionRule && replication.mayLackCommittedWrites();
+    }
+
+    @Override
+    public boolean isCorrupt() {
+        return isCorrupt;
     }
 
     @Override

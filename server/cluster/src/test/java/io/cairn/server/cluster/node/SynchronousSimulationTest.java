@@ -372,6 +372,28 @@ class SynchronousSimulationTest {
         recover();
     }
 
+    @Seeded(runs = 3)
+    void anIntactReplicaTakesOverAndFetchesFromACorruptOneThatIsAhead(long seed) {
+        failWhileOnlyNodeSixIsCurrent(seed, 0);
+        node(6).isCorrupt = true;
+        world.heal();
+        await("a replica takes over", () -> isPrimary(3) || isPrimary(6));
+        assertFalse(isPrimary(6));
+        await("the promotion completes", () -> node(3).replication.leader.hasCompleteWal());
+        world.history.checkPrimary(node(3));
+        recover();
+    }
+
+    @Seeded(runs = 2)
+    void aCorruptReplicaIsTheLastResort(long seed) {
+        failWhileOnlyNodeSixIsCurrent(seed, 0);
+        node(3).isCorrupt = true;
+        node(6).isCorrupt = true;
+        world.heal();
+        await("a successor accepts writes", () -> node(3).write(0, world.writes++) || node(6).write(0, world.writes++));
+        recover();
+    }
+
     @Seeded(runs = 2)
     void forceOverridesTheRuleButASuccessionDoesNot(long seed) {
         create(new Random(seed), 2, 1);

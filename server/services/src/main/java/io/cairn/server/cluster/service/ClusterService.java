@@ -366,6 +366,11 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     @Override
+    public boolean isCorrupt() {
+        return replication.get().isCorrupt();
+    }
+
+    @Override
     public void leaveQuorum(boolean leaves) {
         replication.get().voter().leaving(leaves);
     }
