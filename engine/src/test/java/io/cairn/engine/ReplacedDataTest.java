@@ -42,6 +42,7 @@ class ReplacedDataTest {
     Path path;
 
     private final SimpleCommands commands = new SimpleCommands();
+    private final TestClock clock = TestClock.stopped(NOW);
     private StepObserver observer = StepObserver.NONE;
 
     private Path data() {
@@ -58,7 +59,7 @@ class ReplacedDataTest {
                 RocksOptions.small(),
                 1 << 20,
                 0,
-                TestClock.stopped(NOW),
+                clock,
                 EngineOptions::randomId,
                 Limits.DEFAULT);
         return Engine.open(options, commands, SnapshotSource.NONE, step -> observer.at(step));
@@ -198,6 +199,27 @@ class ReplacedDataTest {
             assertEquals(List.of(), replaced(data()));
             assertEquals(0, retention.bytes());
             assertTrue(Files.exists(foreign));
+        }
+    }
+
+    @Test
+    void keepsAnOldCutOffFileForTheRetentionAfterAStart() throws IOException {
+        Path cutOff;
+        try (Engine engine = member(true)) {
+            resync(engine, engine.identity().continuedAs(OTHER, 0), 5000, 1);
+            try (Stream<Path> files = Files.list(data().resolve("cut-off"))) {
+                cutOff = files.findFirst().orElseThrow();
+            }
+        }
+        Files.setLastModifiedTime(cutOff, FileTime.fromMillis(NOW - 1_000_000));
+        try (Engine engine = open(data(), true)) {
+            engine.janitor().replacedData().retentionMillis(5000);
+            clock.advance(4999);
+            engine.janitor().tick();
+            assertTrue(Files.exists(cutOff));
+            clock.advance(1);
+            engine.janitor().tick();
+            assertFalse(Files.exists(cutOff));
         }
     }
 

@@ -24,6 +24,9 @@ import org.slf4j.LoggerFactory;
  * is needed. An operator may move or delete them at any time, so the directories are listed anew for every decision. A
  * failure is logged once and does not affect the caller.
  *
+ * <p>The age of a file in {@code cut-off/} counts from the start of the process at the earliest. Earlier releases kept
+ * these files without an age limit, and they can be the only copy of acknowledged writes.
+ *
  * <p><i>Thread-safe.</i>
  */
 public final class ReplacedData {
@@ -33,6 +36,7 @@ public final class ReplacedData {
 
     private final DataDirectory data;
     private final Clock clock;
+    private final long startedMillis; // monotonic
     private final Set<Path> failing = new HashSet<>(); // guarded by this
     private volatile List<Item> oldestFirst = List.of();
     private volatile long retentionMillis;
@@ -40,6 +44,7 @@ public final class ReplacedData {
     ReplacedData(DataDirectory data, Clock clock) {
         this.data = data;
         this.clock = clock;
+        this.startedMillis = clock.monotonicMillis();
     }
 
     /** Sets the age at which replaced data is removed. The initial value, 0, means no limit. */
@@ -56,10 +61,15 @@ public final class ReplacedData {
     synchronized void expire() {
         long retention = retentionMillis;
         for (Item item : list()) {
-            if (retention > 0 && clock.wallMillis() - item.modifiedMillis() >= retention) {
+            if (retention > 0 && ageMillis(item) >= retention) {
                 remove(item, "retention");
             }
         }
+    }
+
+    private long ageMillis(Item item) {
+        long age = clock.wallMillis() - item.modifiedMillis();
+        return Files.isDirectory(item.path()) ? age : Math.min(age, clock.monotonicMillis() - startedMillis);
     }
 
     /** Removes the oldest data until {@code bytes} have been freed or nothing is left. */
