@@ -95,6 +95,7 @@ final class Archiver {
     private long flushDone;
     private long flushFailed;
     private boolean isClaimRequested;
+    private boolean isRefused; // whether the last failure was an ownership refusal
 
     /** @param workDir the directory for its own files */
     Archiver(Engine engine, Destination destination, Path workDir, Supplier<Settings> settings) {
@@ -202,6 +203,24 @@ final class Archiver {
             throw new IOException(NO_DATA);
         }
         return known;
+    }
+
+    /** Repeats {@link #flush} until it succeeds, the caller stops waiting, or the ownership check fails. */
+    synchronized Progress flushWithRetries(Wanted wanted) throws IOException {
+        while (true) {
+            try {
+                return flush(false, wanted);
+            } catch (IOException e) {
+                if (isRefused || closed || !wanted.isWanted() || e.getCause() instanceof InterruptedException) {
+                    throw e;
+                }
+            }
+            try {
+                wait(POLL_MILLIS);
+            } catch (InterruptedException e) {
+                throw new IOException("interrupted while waiting for the archive", e);
+            }
+        }
     }
 
     /** Makes this server the owner of the archive and starts a new history, which still needs its base backup. */
@@ -370,6 +389,7 @@ final class Archiver {
             LOG.debug("stack trace of the archiving failure", e);
         }
         failure = reason;
+        isRefused = e instanceof Ownership.RefusedException;
         retryMillis = Math.min(2 * retryMillis, MAX_RETRY_MILLIS);
         flushFailed = Math.max(flushFailed, request);
         notifyAll();

@@ -488,14 +488,15 @@ public final class BackupService implements AutoCloseable {
         long started = clock.monotonicNanos();
         String reason;
         try {
-            Progress reached = running.flush(false, () -> clock.monotonicNanos() - started < limitNanos);
+            Progress reached = running.flushWithRetries(() -> clock.monotonicNanos() - started < limitNanos);
             if (reached.baseMillis() != 0) {
                 LOG.info("archived the WAL before the shutdown offset={}", reached.position());
                 return;
             }
             reason = "the WAL is archived, but its base backup is not complete";
         } catch (InterruptedIOException e) {
-            reason = "archive-shutdown-timeout has expired";
+            String failure = running.failure();
+            reason = "archive-shutdown-timeout has expired" + (failure == null ? "" : ": " + failure);
         } catch (IOException e) {
             reason = IoErrors.reason(e);
         }

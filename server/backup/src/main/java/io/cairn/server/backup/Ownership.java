@@ -38,6 +38,15 @@ final class Ownership {
     private static final String HEADER = KIND + " " + VERSION + "\n";
     private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname"); // needs no name service
 
+    /** The archive is not this server's. Only an operator can change that, so a retry does not help. */
+    static final class RefusedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        RefusedException(String message) {
+            super(message);
+        }
+    }
+
     private record Owner(String token, String server) {}
 
     private final Storage storage;
@@ -86,7 +95,7 @@ final class Ownership {
     void require() throws IOException {
         Owner owner = owner();
         if (owner == null) {
-            throw new IOException(
+            throw new RefusedException(
                     storage.describe("") + " has lost its file " + FILE + ": if the archive was emptied or"
                             + " replaced, run " + COMMAND + " to start a new history in it");
         }
@@ -101,7 +110,7 @@ final class Ownership {
 
     /** The error for an archive that another server has written to. */
     IOException refusal(String evidence) {
-        return new IOException("the archive " + storage.locate("") + " " + evidence + ": give this server its own"
+        return new RefusedException("the archive " + storage.locate("") + " " + evidence + ": give this server its own"
                 + " archive-dir or, if it replaces the other one, run " + COMMAND);
     }
 

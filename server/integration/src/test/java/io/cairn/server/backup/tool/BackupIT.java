@@ -446,6 +446,23 @@ final class BackupIT {
         }
     }
 
+    @Test
+    void retriesATransientErrorDuringShutdown() throws IOException {
+        Path fails = directory.resolve("fails");
+        Path failed = directory.resolve("failed");
+        Path retried = directory.resolve("retried");
+        String command = "if test -e " + fails + "; then mv " + fails + " " + failed + "; exit 1; fi; if test -e "
+                + failed + "; then touch " + retried + "; fi";
+        try (RunningServer server = start(
+                        "--archive-command", command, "--archive-timeout", "0", "--archive-shutdown-timeout", "60");
+                RespClient client = new RespClient(server.port())) {
+            awaitArchived(client);
+            Files.createFile(fails);
+            client.succeed("SET", "a", "1");
+        }
+        assertTrue(Files.exists(retried), "the shutdown sent the last write again");
+    }
+
     /** A hung command delays a shutdown only until archive-shutdown-timeout. */
     @Test
     void aCommandThatHangsIsEndedWithTheServer() throws IOException {
