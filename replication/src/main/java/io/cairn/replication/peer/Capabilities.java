@@ -6,8 +6,11 @@ package io.cairn.replication.peer;
  * <p><i>Immutable.</i>
  */
 public final class Capabilities {
-    /** The replica can load hashes with field expiration. */
+    /** The replica can load hashes with field expiration, and streams with idempotent producer state. */
     public static final String FIELD_EXPIRY = "field-expiry";
+
+    /** The replica can also load streams with nacked entries. */
+    public static final String NACKED_ENTRIES = "nacked-entries";
 
     /**
      * The replica accepts former ids after {@code +CONTINUE id}, each as {@code id:end}: those that are valid at or

@@ -198,7 +198,7 @@ public final class ReplicaFeeds {
     }
 
     private boolean sendsChunks(ReplicaHello hello, boolean isPsync) {
-        return hello.chunks() != null
+        return hello.loadsChunks()
                 && isPsync
                 && settings.get().diskless()
                 && !hello.rdbOnly()

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param psync2 whether it accepts a new id with +CONTINUE (capa psync2)
  * @param rdbOnly whether it wants only the snapshot, without the stream
  * @param contents what the snapshot should contain
- * @param dialect the RDB features that it can load, inferred from capa {@link Capabilities#FIELD_EXPIRY}, capa
+ * @param dialect the RDB features that it can load, inferred from capa {@link Capabilities#NACKED_ENTRIES}, capa {@link Capabilities#FIELD_EXPIRY}, capa
  *     rdb-channel-repl (Redis 8.0 and later), or its version, which only Valkey announces
  * @param formerIds whether it wants to receive former ids (capa {@link Capabilities#FORMER_IDS})
  * @param ids further replication ids under which its position is valid, besides the one in PSYNC (capa
@@ -60,6 +60,11 @@ public record ReplicaHello(
     /** Whether FAILOVER can make it the primary, which takes a port to connect to. */
     public boolean canTakeOver() {
         return listeningPort > 0 && !rdbOnly && !backupFollower;
+    }
+
+    /** Whether it can load a snapshot in chunks, whose dialect is too new for earlier releases of Cairn. */
+    public boolean loadsChunks() {
+        return chunks != null && dialect != RdbDialect.REDIS_8_6;
     }
 
     /** Whether it is a candidate that needs the end of this node's WAL. */
@@ -123,9 +128,7 @@ public record ReplicaHello(
                 psync2 || known.equals("psync2"),
                 rdbOnly,
                 contents,
-                known.equals(Capabilities.FIELD_EXPIRY)
-                        ? RdbDialect.NEWEST
-                        : atLeast(known.equals("rdb-channel-repl") ? RdbDialect.REDIS_8 : RdbDialect.COMMON),
+                atLeast(dialectOf(known)),
                 formerIds || known.equals(Capabilities.FORMER_IDS),
                 all,
                 backupFollower || known.equals(Capabilities.BACKUP_FOLLOWER),
@@ -149,6 +152,15 @@ public record ReplicaHello(
                 backupFollower,
                 greeting,
                 chunks);
+    }
+
+    private static RdbDialect dialectOf(String capability) {
+        return switch (capability) {
+            case Capabilities.NACKED_ENTRIES -> RdbDialect.NEWEST;
+            case Capabilities.FIELD_EXPIRY -> RdbDialect.REDIS_8_6;
+            case "rdb-channel-repl" -> RdbDialect.REDIS_8;
+            default -> RdbDialect.COMMON;
+        };
     }
 
     private RdbDialect atLeast(RdbDialect other) {

@@ -210,7 +210,14 @@ final class Handshake {
         // This precedes the request for the ids, because a candidate's ids can still change.
         awaited.add(Step.QUORUM);
         messages.add(command("REPLCONF", "capa", Capabilities.QUORUM + greeting.encode()));
-        replconf(messages, "capa", Capabilities.FIELD_EXPIRY, "capa", Capabilities.FORMER_IDS);
+        replconf(
+                messages,
+                "capa",
+                Capabilities.FIELD_EXPIRY,
+                "capa",
+                Capabilities.NACKED_ENTRIES,
+                "capa",
+                Capabilities.FORMER_IDS);
         if (settings.backupFollower()) {
             replconf(messages, "capa", Capabilities.BACKUP_FOLLOWER);
         }

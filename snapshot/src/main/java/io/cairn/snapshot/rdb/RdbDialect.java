@@ -18,6 +18,9 @@ public enum RdbDialect {
     /** Hash field expiration as Valkey has written it since 9.0. */
     VALKEY_9,
 
+    /** Hash field expiration and streams with idempotent producer state, but no nacked entries. */
+    REDIS_8_6,
+
     /** Hash field expiration, streams with idempotent producer state (Redis 8.6) and nacked entries (Redis 8.8). */
     NEWEST;
 

@@ -406,7 +406,12 @@ public final class RdbWriter implements EntrySink {
     }
 
     /** Whether the reader supports streams with idempotent producer state. */
-    boolean writesNewestStreams() {
+    boolean writesProducers() {
+        return options.dialect() == RdbDialect.REDIS_8_6 || writesNacked();
+    }
+
+    /** Whether the reader supports streams with nacked entries. */
+    boolean writesNacked() {
         return options.dialect() == RdbDialect.NEWEST;
     }
 

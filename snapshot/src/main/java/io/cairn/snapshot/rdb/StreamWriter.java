@@ -168,6 +168,9 @@ final class StreamWriter {
         if (unclaimed == 0) {
             out.text(standIn);
             out.longLittleEndian(0); // seen time
+            if (withProducers) {
+                out.longLittleEndian(-1); // active time: never
+            }
             out.number(standInClaims.size());
             Collections.sort(standInClaims);
             for (StreamId claimed : standInClaims) {
@@ -222,8 +225,8 @@ final class StreamWriter {
     private void head(StreamPart.Head head) throws IOException {
         expect(nodeEntries == 0, head);
         nackedIn = head.nackedIn();
-        withNacked = !nackedIn.isEmpty() && out.writesNewestStreams();
-        withProducers = withNacked || head.producers() && out.writesNewestStreams();
+        withNacked = !nackedIn.isEmpty() && out.writesNacked();
+        withProducers = withNacked || head.producers() && out.writesProducers();
         withoutProducers += head.producers() && !withProducers ? 1 : 0;
         plain = head.plain() && !withProducers;
         nodeEntries = Math.max(1, Math.min(NODE_ENTRIES_MAX, NODE_BYTES / Math.max(1, head.widestBytes())));

@@ -132,10 +132,16 @@ class PlayedTargetIT {
     }
 
     private Link begin() throws IOException {
+        return begin(false);
+    }
+
+    private Link begin(boolean knowsProducers) throws IOException {
         assertEquals("OK", client.text("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 3300, 3300, "NODE", TARGET));
         Link link = new Link(listening.accept());
         tell(link);
         assertEquals("COMMAND INFO XIDMPRECORD", link.next());
+        link.send(knowsProducers ? "*1\r\n*1\r\n+xidmprecord\r\n" : "*1\r\n*-1\r\n");
+        assertEquals("COMMAND INFO XNACK", link.next());
         link.send("*1\r\n*-1\r\n");
         String first = link.next();
         assertTrue(first.matches("CLUSTER SYNCSLOTS ESTABLISH SOURCE a{40} NAME \\w{40} SLOTSRANGE 3300 3300"), first);
@@ -174,6 +180,25 @@ class PlayedTargetIT {
             List<?> move = (List<?>) client.list("CLUSTER", "GETSLOTMIGRATIONS").get(0);
             String text = Texts.of(move);
             assertTrue(text.matches(".*state, snapshotting.*remaining_repl_size, 100\\d{3}\\b.*"), text);
+        }
+    }
+
+    @Test
+    void sendsNoXnackToATargetThatOnlySupportsProducers() throws IOException {
+        client.succeed("XADD", "{b}jobs", "1-1", "a", "b");
+        client.succeed("XGROUP", "CREATE", "{b}jobs", "g", 0);
+        client.succeed("XREADGROUP", "GROUP", "g", "ann", "STREAMS", "{b}jobs", ">");
+        client.succeed("XNACK", "{b}jobs", "g", "FAIL", "IDS", 1, "1-1");
+        try (Link link = begin(true)) {
+            link.send("+OK\r\n");
+            List<String> transfers = new ArrayList<>();
+            for (String next = link.next(); !next.endsWith("SNAPSHOT-EOF"); next = link.next()) {
+                if (next.startsWith("XNACK") || next.startsWith("XCLAIM")) {
+                    transfers.add(next);
+                }
+            }
+            assertEquals(1, transfers.size(), transfers.toString());
+            assertTrue(transfers.get(0).startsWith("XCLAIM {b}jobs g  0 1-1"), transfers.toString());
         }
     }
 

@@ -60,6 +60,7 @@ final class Export implements Runnable {
     private @Nullable TargetLink link; // guarded by this
     private boolean isGranted; // guarded by this
     private boolean knowsProducers; // Whether the target supports idempotent stream producers.
+    private boolean knowsNack; // Whether the target supports XNACK.
     private volatile long keptFrom = Long.MAX_VALUE; // The WAL is retained from this offset.
     private long reportedMillis;
     private long lastCheckMillis;
@@ -175,6 +176,7 @@ final class Export implements Runnable {
             throw new MoveFailedException("The target disagrees about slot ownership");
         }
         knowsProducers = link.knows("XIDMPRECORD");
+        knowsNack = link.knows("XNACK");
         go(State.READING_ESTABLISH_RESPONSE);
         List<String> words = new ArrayList<>(List.of("CLUSTER", "SYNCSLOTS", "ESTABLISH"));
         words.addAll(List.of("SOURCE", move.source(), "NAME", move.name(), "SLOTSRANGE"));
@@ -247,7 +249,8 @@ final class Export implements Runnable {
                                 link.send(command);
                                 poll(link);
                             },
-                            knowsProducers));
+                            knowsProducers,
+                            knowsNack));
             link.say("SNAPSHOT-EOF");
             return SlotChanges.from(wal, frozen.state().offset(), move.slots(), node.logged(), knowsProducers);
         } finally {

@@ -35,6 +35,7 @@ final class KeyCommandWriter implements EntrySink {
 
     private final Output output;
     private final boolean knowsProducers;
+    private final boolean knowsNack;
     private final List<byte[]> buffered = new ArrayList<>(); // The elements for the next command.
     private ValueCommands commands = new ValueCommands(new byte[0]);
     private long expireAtMillis;
@@ -49,11 +50,13 @@ final class KeyCommandWriter implements EntrySink {
     private StreamId keptFrom = StreamId.ZERO; // No entry from this ID on has been deleted.
 
     /**
-     * @param knowsProducers whether the target supports XCFGSET, XIDMPRECORD and XNACK
+     * @param knowsProducers whether the target supports XCFGSET and XIDMPRECORD
+     * @param knowsNack whether the target supports XNACK
      */
-    KeyCommandWriter(Output output, boolean knowsProducers) {
+    KeyCommandWriter(Output output, boolean knowsProducers, boolean knowsNack) {
         this.output = output;
         this.knowsProducers = knowsProducers;
+        this.knowsNack = knowsNack;
     }
 
     @Override
@@ -154,7 +157,7 @@ final class KeyCommandWriter implements EntrySink {
             long deliveries = pending.find(next.id()).deliveries();
             // On another server, a consumer with an empty name holds the entry, which is idle since time 0.
             output.command(
-                    knowsProducers
+                    knowsNack
                             ? commands.nack(group, next.id(), deliveries)
                             : commands.claim(group, new byte[0], List.of(next.id()), 0, deliveries));
         } else if (knowsProducers) {
