@@ -31,4 +31,9 @@ public interface CommandExecutor {
 
     /** Passes each key of the command and its database to {@code each}. {@code db} is the selected database. */
     void keys(int db, byte[][] args, ObjIntConsumer<byte[]> each);
+
+    /** Like {@link #keys}, but may leave out the keys that the command only reads. */
+    default void writtenKeys(int db, byte[][] args, ObjIntConsumer<byte[]> each) {
+        keys(db, args, each);
+    }
 }

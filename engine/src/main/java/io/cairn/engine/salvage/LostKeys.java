@@ -72,6 +72,7 @@ public final class LostKeys {
     private static final class Space {
         final Set<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
         final List<Range> ranges = new ArrayList<>();
+        final Set<byte[]> recovered = new TreeSet<>(Arrays::compareUnsigned); // exceptions to the ranges
     }
 
     private final boolean hasSlots;
@@ -111,10 +112,29 @@ public final class LostKeys {
 
     boolean contains(int db, byte[] key) {
         Space lost = spaces.get(space(db, key));
-        return lost != null && (lost.keys.contains(key) || lost.ranges.stream().anyMatch(range -> range.contains(key)));
+        return lost != null
+                && !lost.recovered.contains(key)
+                && (lost.keys.contains(key) || lost.ranges.stream().anyMatch(range -> range.contains(key)));
+    }
+
+    /** Records that a key has a complete value again. */
+    void recover(int db, byte[] key) {
+        if (!contains(db, key)) {
+            return;
+        }
+        spaces.computeIfPresent(space(db, key), (space, lost) -> {
+            if (!lost.keys.remove(key)) {
+                lost.recovered.add(key);
+            }
+            return lost.keys.isEmpty() && lost.ranges.isEmpty() ? null : lost;
+        });
     }
 
     void add(int db, byte[] key) {
+        Space lost = spaces.get(space(db, key));
+        if (lost != null) {
+            lost.recovered.remove(key);
+        }
         if (!contains(db, key)) {
             spaces.computeIfAbsent(space(db, key), absent -> new Space()).keys.add(key);
         }

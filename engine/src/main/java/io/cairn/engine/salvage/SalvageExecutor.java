@@ -8,15 +8,18 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.function.ObjIntConsumer;
 
 /**
  * Replays commands on a keyspace from which keys are missing. A command that depends on a lost key would create a part
- * of a value, or a wrong one. It is left out, and all of its keys are deleted and count as lost.
+ * of a value, or a wrong one. It is left out, and the keys that it writes are deleted and count as lost. An unconditional SET or MSET has the complete value, so it recovers a lost key.
  *
  * <p><i>Confined to the salvaging thread.</i>
  */
 final class SalvageExecutor implements CommandExecutor {
+    private static final Set<String> EXPIRY_OPTIONS = Set.of("ex", "px", "exat", "pxat");
+
     private final CommandExecutor commands;
     private final LostKeys lost;
 
@@ -30,8 +33,10 @@ final class SalvageExecutor implements CommandExecutor {
         String name = word(args[0]);
         List<DbKey> keys = new ArrayList<>();
         commands.keys(db, args, (key, ofDb) -> keys.add(new DbKey(ofDb, key)));
-        if (dependsOnLostKey(name, args, keys)) {
-            for (DbKey key : keys) {
+        if (overwrites(name, args)) {
+            keys.forEach(key -> lost.recover(key.db(), key.key()));
+        } else if (dependsOnLostKey(name, args, keys)) {
+            for (DbKey key : written(name, db, args)) {
                 lost.add(key.db(), key.key());
                 batch.set(key.db(), key.key(), null);
             }
@@ -44,6 +49,22 @@ final class SalvageExecutor implements CommandExecutor {
             case "swapdb" -> lost.swap(Integer.parseInt(word(args[1])), Integer.parseInt(word(args[2])));
             default -> {}
         }
+    }
+
+    /** Whether the result is independent of the previous values and TTLs of the keys. */
+    private static boolean overwrites(String name, byte[][] args) {
+        return name.equals("mset")
+                || name.equals("set")
+                        && (args.length == 3 || args.length == 5 && EXPIRY_OPTIONS.contains(word(args[3])));
+    }
+
+    private List<DbKey> written(String name, int db, byte[][] args) {
+        List<DbKey> keys = new ArrayList<>();
+        commands.writtenKeys(db, args, (key, ofDb) -> keys.add(new DbKey(ofDb, key)));
+        if (name.equals("copy") && keys.stream().anyMatch(key -> key.db() != db)) {
+            keys.removeIf(key -> key.db() == db); // the destination is in the other database
+        }
+        return keys;
     }
 
     private boolean dependsOnLostKey(String name, byte[][] args, List<DbKey> keys) {

@@ -7,10 +7,12 @@ import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
+import io.cairn.server.command.KeySpec;
 import io.cairn.server.session.Session;
 import io.cairn.server.stats.Counters;
 import io.cairn.wal.time.Stopwatch;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.ObjIntConsumer;
@@ -139,6 +141,25 @@ public final class StreamExecutor implements CommandExecutor {
         } else if (entry != null) {
             entry.command().eachKey(db, args, each);
         }
+    }
+
+    @Override
+    public void writtenKeys(int db, byte[][] args, ObjIntConsumer<byte[]> each) {
+        CommandTable.Entry entry = find(args);
+        if (entry == null) {
+            return;
+        }
+        List<KeySpec> written = entry.command().keys().stream()
+                .filter(spec -> !spec.access().contains(KeySpec.Access.RO))
+                .toList();
+        for (int index : KeySpec.keys(written, args)) {
+            each.accept(args[index], db);
+        }
+        entry.command().eachKey(db, args, (key, ofDb) -> {
+            if (ofDb != db) { // the destination of MOVE or COPY
+                each.accept(key, ofDb);
+            }
+        });
     }
 
     private CommandTable.@Nullable Entry find(byte[][] args) {

@@ -273,6 +273,17 @@ final class CorruptionIT {
             assertEquals(1, cairn("salvage", data, salvaged), "the source is in use");
             client.succeed("RPUSH", "list", "last");
             client.succeed("RENAME", "list", "renamed");
+            client.succeed("SADD", "source", "member");
+            client.succeed("SUNIONSTORE", "list", "source");
+            client.succeed("MSET", "list", "1", "good", "2");
+            client.succeed("APPEND", "list", "0");
+            client.succeed("COPY", "list", "copied");
+            client.succeed("COPY", "long", "good", "DB", 1);
+            client.succeed("RENAME", "renamed", "list");
+            client.succeed("SET", key(500), "recovered");
+            client.succeed("COPY", key(500), "copied from a range");
+            client.succeed("RENAME", "long", key(500));
+            client.succeed("RENAME", key(500), "long");
             client.succeed("APPEND", key(500), "tail");
             client.succeed("HSET", "hash", "new", "v");
             client.succeed("SWAPDB", 0, 2);
@@ -290,7 +301,11 @@ final class CorruptionIT {
         assertEquals(3, cairn("salvage", crashed, salvaged), out::toString);
         String report = out.toString(ISO_8859_1);
         assertEquals(
-                List.of("lost key: db2 \"list\"", "lost key: db2 \"long\"", "lost key: db2 \"renamed\""),
+                List.of(
+                        "lost key: db1 \"good\"",
+                        "lost key: db2 \"list\"",
+                        "lost key: db2 \"long\"",
+                        "lost key: db2 \"renamed\""),
                 report.lines().filter(line -> line.startsWith("lost key")).toList());
         assertTrue(report.contains("lost: The writes after WAL offset"), report);
         Matcher range = Pattern.compile("lost range: db2 from \"(key:[0-9]+)\\\\x00\" to \"(key:[0-9]+)")
@@ -303,6 +318,11 @@ final class CorruptionIT {
             client.succeed("SELECT", 2);
             assertEquals(0L, client.call("EXISTS", "list", "renamed", "long", key(500), "unreadable", "later"));
             assertEquals(101L, client.call("HLEN", "hash"));
+            assertEquals(1L, client.call("SCARD", "source"));
+            assertEquals("2", client.text("GET", "good"));
+            assertEquals("10", client.text("GET", "copied"));
+            assertEquals("recovered", client.text("GET", "copied from a range"));
+            assertEquals(4L, client.call("DEL", "source", "good", "copied", "copied from a range"));
             long missing = 0;
             for (int i = 0; i < KEYS; i++) {
                 if (client.call("GET", key(i)) == null) {
