@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * The retention of replaced data: the generations in {@code replaced/} and the files in {@code cut-off/}.
  *
  * <p>Each is removed when its modification time is older than the retention, or earlier, oldest first, when disk space
- * is needed. An operator may move or delete them at any time, so the directories are listed anew for every decision. A
+ * is needed. An operator may move or delete them at any time, so the directories are listed again for every decision. A
  * failure is logged once and does not affect the caller.
  *
  * <p>The age of a file in {@code cut-off/} counts from the start of the process at the earliest. Earlier releases kept

@@ -165,9 +165,9 @@ class RdbReaderTest {
                 .raw(0)
                 .key(0, "text")
                 .string("kept")
-                .done();
+                .end();
         assertEquals(
-                RoundTripTest.read(rdb(14).key(0, "text").string("kept").done(), skipping)
+                RoundTripTest.read(rdb(14).key(0, "text").string("kept").end(), skipping)
                         .entries(),
                 RoundTripTest.read(rdb, skipping).entries());
         byte[] unknown = rdb(14).key(29, "template").raw(1, 2, 3).done();

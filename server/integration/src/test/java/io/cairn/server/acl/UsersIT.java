@@ -195,20 +195,23 @@ final class UsersIT {
                 theirs.call(rules);
                 assertEquals("+OK\r\n", theirs.call("ACL", "SAVE"));
                 assertEquals("+OK\r\n", mine.call("ACL", "LOAD"));
-                assertEquals(withoutPayload(theirs.call("ACL", "LIST")), withoutPayload(mine.call("ACL", "LIST")));
+                assertEquals(withoutDefaults(theirs.call("ACL", "LIST")), withoutDefaults(mine.call("ACL", "LIST")));
                 assertEquals("+OK\r\n", mine.call("AUTH", "bob", "pw"));
                 mine.call("AUTH", "default", "");
 
                 mine.call("ACL", "SETUSER", "al", "on", "nopass", "~*", "+@read", "-get");
                 assertEquals("+OK\r\n", mine.call("ACL", "SAVE"));
                 assertEquals("+OK\r\n", theirs.call("ACL", "LOAD"));
-                assertEquals(withoutPayload(mine.call("ACL", "LIST")), withoutPayload(theirs.call("ACL", "LIST")));
+                assertEquals(withoutDefaults(mine.call("ACL", "LIST")), withoutDefaults(theirs.call("ACL", "LIST")));
             }
         }
     }
 
-    private static String withoutPayload(String list) {
-        return list.replaceAll("\\$\\d+\r\n", "").replace(" sanitize-payload", "");
+    /** Removes the lengths, and the default rules that only some servers print. */
+    private static String withoutDefaults(String list) {
+        return list.replaceAll("\\$\\d+\r\n", "")
+                .replace(" sanitize-payload", "")
+                .replace(" alldbs", "");
     }
 
     @Test
