@@ -66,7 +66,8 @@ public final class StreamApplier {
     /** A few bytes of the stream can change many rows, so the changes are limited too. */
     private static final long CHANGED_BYTES_PER_COMMIT = 8L * LargeRows.THRESHOLD_BYTES;
 
-    private static final long SERVER_HEAP_BYTES = 16 << 20;
+    /** What a replica needs for itself, including the buffers of its link. */
+    private static final long SERVER_HEAP_BYTES = 22 << 20;
 
     /**
      * The heap that a replica allows a unit for its commands and changes. A primary with the same heap accepts no more
