@@ -115,7 +115,10 @@ final class LuaLibrariesIT {
                 expressions.add("return math." + function + "(" + x + ")");
             }
             for (String function : "acos asin atan cos cosh exp log log10 sin sinh tan tanh".split(" ")) {
-                expressions.add("return tostring(math." + function + "(" + x + "))");
+                // For a negative argument, the sign depends on the version of glibc's log that the peer was linked
+                // with.
+                String sign = function.equals("log") && x.matches(".*-(1|inf)'.*") ? ":gsub('^-', '') .. ''" : "";
+                expressions.add("return tostring(math." + function + "(" + x + "))" + sign);
             }
             for (String y : values) {
                 if (x.contains("nan") && y.contains("nan") && !x.equals(y)) {
