@@ -57,7 +57,7 @@ final class ExampleRunner implements AutoCloseable {
 
     /** Any other program fails the test, so that a new example is either executed or excluded deliberately. */
     private static final Pattern PROGRAMS = Pattern.compile(
-            "(until )?((bin/)?cairn[- ](server|status|config|check|log|backup|load|rdb|rebalance)|redis-(cli|server)|cp|chmod|chown|mkdir)( .*)?");
+            "(until )?((bin/)?cairn[- ](server|status|config|check|log|backup|load|rdb|rebalance)|redis-(cli|server)|cp|mv|chmod|chown|mkdir)( .*)?");
 
     private static final Pattern SERVER =
             Pattern.compile("(bin/)?(cairn[- ]server|redis-server|cairn[- ]backup follow) .*");

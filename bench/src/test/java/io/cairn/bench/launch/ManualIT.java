@@ -35,7 +35,14 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class ManualIT {
     private static final Set<String> WITH_OWN_TEST = Set.of(
-            "backup.md", "cluster.md", "failover.md", "install.md", "migration.md", "monitoring.md", "security.md");
+            "backup.md",
+            "cluster.md",
+            "failover.md",
+            "install.md",
+            "migration.md",
+            "monitoring.md",
+            "replication.md",
+            "security.md");
     private static final Set<String> WITH_DIAGRAMS_ONLY = Set.of("architecture.md", "formats.md", "internals.md");
     private static final String REDIS = "redis-server --dir /var/lib/redis";
 
@@ -112,6 +119,35 @@ class ManualIT {
         examples.runPage("docs/failover.md");
         awaitText("quorum_state:ok", () -> examples.run("redis-cli -p 6379 info"));
         assertEquals("\"north\"\n", examples.run("redis-cli -p 6379 get trail:1"));
+    }
+
+    /** A member leaves its group and follows an empty primary, and its former data is opened. */
+    @Test
+    void replication() throws IOException {
+        try (RunningServer primary = RunningServer.start("--min-replicas-to-ack", "1");
+                RunningServer empty = RunningServer.start();
+                RunningServer member = RunningServer.start(
+                        "--dir",
+                        Files.createDirectory(directory.resolve("data")).toString(),
+                        "--replicaof",
+                        "127.0.0.1 " + primary.port());
+                RespClient toPrimary = new RespClient(primary.port());
+                RespClient toMember = new RespClient(member.port())) {
+            Await.awaitInfo(toPrimary, "counting_replicas:1");
+            toPrimary.succeed("SET", "trail:1", "north");
+            Await.awaitInStep(toPrimary, toMember);
+            toMember.succeed("REPLICAOF", "127.0.0.1", empty.port());
+            toMember.succeed("QUORUM", "LEAVE");
+            Await.await("the data is replaced", () -> toMember.succeed("DBSIZE").equals(0L));
+            Await.awaitInfo(toMember, "master_link_status:up");
+        }
+        try (Stream<Path> kept = Files.list(directory.resolve("data/replaced"))) {
+            examples.substitute(
+                    "20260301T120000Z-gen-000006",
+                    kept.findFirst().orElseThrow().getFileName().toString());
+        }
+        examples.runPage("docs/replication.md");
+        assertEquals("\"north\"\n", examples.run("redis-cli -p 7000 get trail:1"));
     }
 
     @Test
