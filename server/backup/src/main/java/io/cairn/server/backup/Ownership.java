@@ -76,7 +76,7 @@ final class Ownership {
         return owner != null;
     }
 
-    /** Makes this process the owner, whoever was before. */
+    /** Makes this process the owner, replacing any previous owner. */
     void take(Wanted wanted) throws IOException {
         Owner before = owner();
         if (!wanted.isWanted()) {
