@@ -276,16 +276,6 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
-        return meta(hash, namespace, key, mode, false);
-    }
-
-    /** Always caches the value's block, because the row cache may not admit the row. */
-    @Override
-    public void prefetch(int hash, int namespace, byte[] key) {
-        meta(hash, namespace, key, ReadOptions.DISK, true);
-    }
-
-    private byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode, boolean keepsBlock) {
         byte[] cached = metas == null ? RowCache.MISS : metas.find(hash, namespace, key);
         if (cached != RowCache.MISS && !SplitRow.isHead(cached)) {
             return fromCache(cached);
@@ -294,8 +284,8 @@ public final class RocksRowStore implements RowStore {
             return null;
         }
         return mode.mayWait()
-                ? readComplete(hash, namespace, key, mode, keepsBlock)
-                : completeReads.attempt(() -> readComplete(hash, namespace, key, mode, keepsBlock));
+                ? readComplete(hash, namespace, key, mode)
+                : completeReads.attempt(() -> readComplete(hash, namespace, key, mode));
     }
 
     @Override
@@ -308,7 +298,7 @@ public final class RocksRowStore implements RowStore {
      * read before it unless it has been written since. Such a write is still in the write buffer, or a flush has ended.
      */
     @SuppressWarnings("ThreadPriorityCheck") // the writer needs only a moment of CPU time to finish
-    private byte @Nullable [] readComplete(int hash, int namespace, byte[] key, ReadOptions mode, boolean keepsBlock) {
+    private byte @Nullable [] readComplete(int hash, int namespace, byte[] key, ReadOptions mode) {
         while (true) {
             long flushed = buffer.flushedFrame();
             int stamp = metas == null ? 0 : metas.stamp(hash);
@@ -322,8 +312,7 @@ public final class RocksRowStore implements RowStore {
                 }
                 return row;
             }
-            byte[] full = MetaKey.of(namespace, key);
-            byte[] value = keepsBlock ? database.get(Family.VALUES, full, mode) : database.value(full, mode);
+            byte[] value = database.get(Family.VALUES, MetaKey.of(namespace, key), mode);
             byte[] newer = buffer.find(Family.VALUES, hash, namespace, key);
             if (newer == null && buffer.flushedFrame() == flushed) {
                 byte[] joined = SplitRow.join(row, value);

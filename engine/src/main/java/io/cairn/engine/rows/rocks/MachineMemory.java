@@ -42,7 +42,10 @@ public record MachineMemory(long totalBytes, long limitBytes) {
                 continue;
             }
             if (fields[1].isEmpty()) {
-                limit = Math.min(limit, lowest(new File(root, "sys/fs/cgroup"), fields[2], "memory.max"));
+                File mount = new File(root, "sys/fs/cgroup");
+                limit = Math.min(limit, lowest(mount, fields[2], "memory.max"));
+                // Above this limit the kernel throttles the process until it is unusable.
+                limit = Math.min(limit, lowest(mount, fields[2], "memory.high"));
             } else if (List.of(fields[1].split(",")).contains("memory")) {
                 File mount = new File(root, "sys/fs/cgroup/memory");
                 limit = Math.min(limit, lowest(mount, fields[2], "memory.limit_in_bytes"));

@@ -54,7 +54,7 @@ public final class RocksDatabase {
     /** Per-thread buffers for passing data to and from native code. */
     static final class Buffers {
         final byte[] value = new byte[VALUE_BUFFER_BYTES];
-        final BlockAdmission admission = new BlockAdmission();
+
         final ByteBuffer directKey = ByteBuffer.allocateDirect(KEY_BUFFER_BYTES);
         final ByteBuffer directValue = ByteBuffer.allocateDirect(VALUE_BUFFER_BYTES);
     }
@@ -66,7 +66,7 @@ public final class RocksDatabase {
     private final RocksTuning tuning;
     private final ColumnFamilyHandle[] handles;
     private final org.rocksdb.ReadOptions diskReads = new org.rocksdb.ReadOptions();
-    private final org.rocksdb.ReadOptions uncachedReads = new org.rocksdb.ReadOptions().setFillCache(false);
+
     private final org.rocksdb.ReadOptions memoryReads =
             new org.rocksdb.ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER);
     private final org.rocksdb.ReadOptions persistedReads =
@@ -255,22 +255,13 @@ public final class RocksDatabase {
     // ---- reads
 
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
-        return get(family, key, mode, diskReads);
-    }
 
-    /** Like {@link #get} for VALUES, but caches the row's block only if {@link BlockAdmission} says so. */
-    public byte @Nullable [] value(byte[] key, ReadOptions mode) {
-        boolean isCached = !mode.mayWait() || BUFFERS.get().admission.admits(key);
-        return get(Family.VALUES, key, mode, isCached ? diskReads : uncachedReads);
-    }
-
-    private byte @Nullable [] get(Family family, byte[] key, ReadOptions mode, org.rocksdb.ReadOptions fromDisk) {
         if (lacks(family)) {
             return null;
         }
         int stripe = gate.enter();
         try {
-            return mode.mayWait() ? read(family, key, fromDisk) : readMemory(family, key);
+            return mode.mayWait() ? read(family, key, diskReads) : readMemory(family, key);
         } catch (RocksDBException e) {
             throw reported(RocksFailures.ofRead(e));
         } finally {
@@ -489,7 +480,7 @@ public final class RocksDatabase {
             handle.close();
         }
         diskReads.close();
-        uncachedReads.close();
+
         memoryReads.close();
         persistedReads.close();
         try {

@@ -35,7 +35,7 @@ public record RocksOptions(
         String databaseOptions) {
 
     private static final long MIB = 1 << 20;
-    private static final int BLOCK_BYTES = 16 << 10;
+    static final int BLOCK_BYTES = 4 << 10;
     private static final int MIN_OPEN_FILES = 64;
     private static final int MAX_OPEN_FILES = 1 << 20;
     private static final int FILES_PART = 16;
@@ -122,7 +122,7 @@ public record RocksOptions(
 
     /** Options that use only a few megabytes of memory, for tests and tools. */
     public static RocksOptions small() {
-        return new RocksOptions(8 * MIB, 2 * MIB, MIB, 2, 0, 16 << 10, Compression.LZ4, DirectReads.NO, 256, "", "");
+        return new RocksOptions(8 * MIB, 2 * MIB, MIB, 2, 0, BLOCK_BYTES, Compression.LZ4, DirectReads.NO, 256, "", "");
     }
 
     /** Returns a copy with the given row cache size. */

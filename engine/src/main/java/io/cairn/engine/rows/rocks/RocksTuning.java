@@ -20,7 +20,8 @@ import org.rocksdb.ConfigOptions;
 import org.rocksdb.DBOptions;
 import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.HistogramType;
-import org.rocksdb.HyperClockCache;
+import org.rocksdb.IndexType;
+import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.RateLimiter;
 import org.rocksdb.RocksDB;
@@ -43,8 +44,16 @@ public final class RocksTuning implements AutoCloseable {
     private static final int LEVELS = 7;
     private static final int INDEX_RESTART_INTERVAL = 16;
 
-    /** The divisor of the configured block size that gives the block size of VALUES. */
+    /** The divisor of a configured block size above the default that gives the block size of VALUES. */
     private static final int VALUE_BLOCKS = 4;
+
+    /** The part of the block cache in which blocks that were read only once cannot evict filters and indexes. */
+    static final double PROTECTED_CACHE_SHARE = 0.9;
+
+    /** A shard of the block cache must be much larger than the unpartitioned filter of an older file. */
+    private static final long MIN_SHARD_BYTES = 8 << 20;
+
+    private static final int MAX_SHARDS = 64;
 
     private static final int LEVEL_0_FILES = 12;
     private static final int LEVEL_0_MEMTABLES = 6;
@@ -76,7 +85,7 @@ public final class RocksTuning implements AutoCloseable {
         this.options = options;
         this.purpose = purpose;
         long cacheBytes = purpose == Purpose.LIVE ? options.blockCacheBytes() : CHECKPOINT_CACHE_BYTES;
-        this.cache = own(new HyperClockCache(Math.min(cacheBytes, options.blockCacheBytes()), 0, -1, false));
+        this.cache = own(blockCache(Math.min(cacheBytes, options.blockCacheBytes())));
         // Histograms are disabled because they would read the clock twice per operation.
         this.statistics = own(new Statistics(EnumSet.allOf(HistogramType.class)));
         this.statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);
@@ -92,6 +101,11 @@ public final class RocksTuning implements AutoCloseable {
             close();
             throw e;
         }
+    }
+
+    private static Cache blockCache(long bytes) {
+        long shards = Long.highestOneBit(Math.max(1, Math.min(MAX_SHARDS, bytes / MIN_SHARD_BYTES)));
+        return new LRUCache(bytes, Long.numberOfTrailingZeros(shards), false, PROTECTED_CACHE_SHARE);
     }
 
     public DBOptions databaseOptions() {
@@ -125,9 +139,12 @@ public final class RocksTuning implements AutoCloseable {
                 && levels.get(levels.size() - 1) == CompressionType.LZ4_COMPRESSION;
     }
 
-    /** The size of a data block. It is smaller in VALUES, where a read needs only one row of a block. */
+    /** The size of a data block. Large ones are smaller in VALUES, where a read needs only one row of a block. */
     int blockBytes(Family family) {
-        return family == Family.VALUES ? options.blockBytes() / VALUE_BLOCKS : options.blockBytes();
+        int bytes = options.blockBytes();
+        return family == Family.VALUES
+                ? Math.max(bytes / VALUE_BLOCKS, Math.min(bytes, RocksOptions.BLOCK_BYTES))
+                : bytes;
     }
 
     /** Rows of at least this length are not written to external SST files, which cannot refer to blob files. */
@@ -243,6 +260,8 @@ public final class RocksTuning implements AutoCloseable {
         }
         // A value row is read only if it exists, so a filter in the last level would never save a read.
         set(names, "optimize_filters_for_hits", family == Family.VALUES);
+        // The filters and indexes of a deleted file would otherwise stay in the protected part of the cache.
+        set(names, "uncache_aggressiveness", 300);
         if (purpose == Purpose.BULK_LOAD) {
             set(names, "disable_auto_compactions", true);
         }
@@ -271,24 +290,31 @@ public final class RocksTuning implements AutoCloseable {
         return (int) Math.min(Integer.MAX_VALUE, 2L * files);
     }
 
+    /**
+     * Filters and indexes are partitioned, and only their top levels are pinned. However little of them fits into the
+     * cache, a lookup then reads at most three small blocks of a file.
+     */
     private BlockBasedTableConfig table(Family family) {
         BlockBasedTableConfig table = new BlockBasedTableConfig()
                 .setBlockCache(cache)
                 .setBlockSize(blockBytes(family))
                 .setFormatVersion(6)
-                .setCacheIndexAndFilterBlocks(purpose == Purpose.LIVE)
+                .setIndexType(IndexType.kTwoLevelIndexSearch)
+                .setIndexBlockRestartInterval(INDEX_RESTART_INTERVAL)
+                .setEnableIndexCompression(false)
+                .setCacheIndexAndFilterBlocks(true)
                 .setCacheIndexAndFilterBlocksWithHighPriority(true)
-                .setPinL0FilterAndIndexBlocksInCache(true);
-        if (family == Family.VALUES) {
-            // The index is delta-encoded, so that it does not grow with the number of blocks.
-            table.setIndexBlockRestartInterval(INDEX_RESTART_INTERVAL);
-        }
+                .setPinTopLevelIndexAndFilter(true)
+                // Level 0 of a bulk load can hold all the data.
+                .setPinL0FilterAndIndexBlocksInCache(purpose == Purpose.LIVE);
         if (family == Family.META) {
-            // A block has hundreds of heads, and a binary search among them takes a fifth of a lookup.
+            // A block has over a hundred heads, and a binary search among them is slower than a hash lookup.
             table.setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash);
         }
         if (hasPointReads(family)) {
-            table.setFilterPolicy(own(new BloomFilter(BLOOM_BITS))).setOptimizeFiltersForMemory(true);
+            table.setFilterPolicy(own(new BloomFilter(BLOOM_BITS)))
+                    .setPartitionFilters(true)
+                    .setOptimizeFiltersForMemory(true);
         }
         return table;
     }

@@ -171,6 +171,8 @@ class LaunchToolTest {
         write("sys/fs/cgroup/slice/memory.max", 2048 * MIB + "\n");
         write("sys/fs/cgroup/memory/docker/memory.limit_in_bytes", "9223372036854771712\n");
         assertEquals(2048 * MIB, MachineMemory.read(dir.toFile()).limitBytes());
+        write("sys/fs/cgroup/slice/unit/memory.high", 1536 * MIB + "\n");
+        assertEquals(1536 * MIB, MachineMemory.read(dir.toFile()).limitBytes());
         write("sys/fs/cgroup/memory/memory.limit_in_bytes", 1024 * MIB + "\n");
         assertEquals(1024 * MIB, MachineMemory.read(dir.toFile()).limitBytes());
     }

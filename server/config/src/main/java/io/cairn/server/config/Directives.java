@@ -238,10 +238,11 @@ public final class Directives {
                     Kind.MEMORY, "rocksdb-background-bytes-per-second", "0")
             .fixed()
             .doc("Write rate limit of flushes and compactions; 0 for no limit.");
-    public static final Directive ROCKS_BLOCK = ROCKSDB.directive(Kind.MEMORY, "rocksdb-block-bytes", "16384")
+    public static final Directive ROCKS_BLOCK = ROCKSDB.directive(Kind.MEMORY, "rocksdb-block-bytes", "4096")
             .range(1024, 1 << 20)
             .fixed()
-            .doc("Size of an SST data block before compression. Long values use blocks of a quarter of this size.");
+            .doc(
+                    "Size of an SST data block before compression. Blocks of long values have a quarter of a larger size, but at least 4096 bytes.");
     public static final Directive ROCKS_COMPRESSION = ROCKSDB.directive(Kind.CHOICE, "rocksdb-compression", "lz4")
             .choices("none", "lz4", "zstd")
             .fixed()
