@@ -6,12 +6,15 @@ import io.cairn.bench.large.LargeCommand;
 import io.cairn.bench.largedata.LargeDataCommand;
 import io.cairn.bench.mixed.MixedCommand;
 import io.cairn.bench.pages.PagesCommand;
+import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.recovery.BackupCommand;
 import io.cairn.bench.recovery.FirstSecondsCommand;
 import io.cairn.bench.recovery.FullSyncCommand;
 import io.cairn.bench.recovery.PartialSyncCommand;
 import io.cairn.bench.recovery.RestartCommand;
 import io.cairn.bench.recovery.SynchronousCommand;
+import io.cairn.bench.scale.ScaleCommand;
+import io.cairn.bench.scale.SlowDiskCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -28,6 +31,8 @@ import picocli.CommandLine.Command;
             CompareCommand.class,
             LargeCommand.class,
             LargeDataCommand.class,
+            ScaleCommand.class,
+            SlowDiskCommand.class,
             MixedCommand.class,
             RestartCommand.class,
             FirstSecondsCommand.class,
@@ -50,6 +55,8 @@ public final class Main {
         CommandLine line = new CommandLine(new Main());
         // Everything after "jmh" is for JMH.
         line.addSubcommand(new CommandLine(new JmhCommand()).setUnmatchedOptionsArePositionalParams(true));
+        line.registerConverter(SlowDisk.class, SlowDisk::parse);
+        line.setCaseInsensitiveEnumValuesAllowed(true);
         line.setUsageHelpAutoWidth(true);
         return line;
     }

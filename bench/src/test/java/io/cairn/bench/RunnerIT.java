@@ -99,22 +99,45 @@ class RunnerIT {
     }
 
     @Test
+    void measuresEveryPartOfScale() {
+        String printed =
+                print("scale --servers cairn --memory 0 --parts keys,hot,largest --keys 2000 --largest-keys 2000"
+                        + " --hot-among 2000 --hot-small 10 --hot-large 100 --hot-phases fields,scan --clients 3 --seconds 0"
+                        + " --warmup 0 --write-seconds 1 --data " + directory);
+        assertTrue(printed.contains("GET after the SETs"), printed);
+        assertTrue(printed.contains("scan: large set"), printed);
+        assertTrue(printed.contains("| backup"), printed);
+    }
+
+    @Test
+    void replaysColdWritesOnASlowDisk() {
+        String printed = print("slow-disk --servers cairn --memory 0 --parts replica,recovery --disk slow --hashes 500"
+                + " --clients 3 --seconds 1 --warmup 0 --write-seconds 1");
+        assertTrue(printed.contains("check-replicas"), printed);
+        assertTrue(printed.contains("replay of the whole WAL"), printed);
+    }
+
+    @Test
     void refusesUnknownMode() {
         CommandLine line = Main.commandLine().setErr(new PrintWriter(new StringWriter()));
         assertEquals(2, line.execute("compare", "--modes", "tape"));
     }
 
+    private static String print(String arguments) {
+        StringWriter out = new StringWriter();
+        int status = Main.commandLine().setOut(new PrintWriter(out)).execute(arguments.split(" "));
+        assertEquals(0, status, out.toString());
+        return out.toString();
+    }
+
     private String run(String arguments) throws Exception {
         Path report = directory.resolve("report.html");
-        StringWriter out = new StringWriter();
-        CommandLine line = Main.commandLine().setOut(new PrintWriter(out));
-        int status = line.execute((arguments + " --out " + report).split(" "));
-        assertEquals(0, status, out.toString());
+        String printed = print(arguments + " --out " + report);
         String page = Files.readString(report);
         assertTrue(page.contains("new Chart("), "the page draws charts");
         assertFalse(page.contains("@DATA@") || page.contains("@LIBRARY@"), "the page is filled in");
         assertFalse(page.contains("src=\"http"), "the page needs no network");
-        return out.toString();
+        return printed;
     }
 
     private static int count(String text, String part) {

@@ -2,6 +2,7 @@ package io.cairn.bench.cluster;
 
 import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.process.Contender;
+import io.cairn.bench.process.Program;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.report.ProgressOutput;
@@ -9,7 +10,6 @@ import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -193,7 +193,7 @@ public final class ClusterCommand implements Callable<Integer> {
                 "max latency, migrated slots",
                 "other slots");
         try (MigrationPair cairn = new MigrationPair("cairn-slots", "", scratch);
-                MigrationPair valkey = new MigrationPair("valkey-slots", valkey(), scratch)) {
+                MigrationPair valkey = new MigrationPair("valkey-slots", Program.peer("valkey-9.1"), scratch)) {
             progress.status("writing " + keys + " keys to each");
             cairn.fill(keys);
             valkey.fill(keys);
@@ -248,18 +248,6 @@ public final class ClusterCommand implements Callable<Integer> {
                                 .mapToDouble(MigrationPair.Outcome::otherMillis)
                                 .max()
                                 .orElse(0)));
-    }
-
-    private static String valkey() throws IOException {
-        Process found = new ProcessBuilder(
-                        Scratch.root().resolve("bin/cairn-peers").toString(), "valkey-9.1")
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        String program = new String(found.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-        if (program.isEmpty()) {
-            throw new IOException("bin/cairn-peers has no valkey-9.1");
-        }
-        return program;
     }
 
     private ResultTable move(Scratch scratch) throws IOException, InterruptedException {

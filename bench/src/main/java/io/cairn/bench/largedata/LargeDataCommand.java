@@ -1,9 +1,12 @@
 package io.cairn.bench.largedata;
 
+import io.cairn.bench.load.Load;
 import io.cairn.bench.process.Contender;
 import io.cairn.bench.process.MemoryLimit;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.SlowDisk;
+import io.cairn.bench.process.Usage;
 import io.cairn.bench.report.Chart;
 import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
@@ -118,6 +121,9 @@ public final class LargeDataCommand implements Callable<Integer> {
             description = "Another checkout of Cairn, which gets the same memory limit and takes turns with this one.")
     private @Nullable Path baseline;
 
+    @Option(names = "--disk", defaultValue = "local", description = "The disk of Cairn: " + SlowDisk.FORMS)
+    private SlowDisk diskModel = SlowDisk.LOCAL;
+
     @Option(names = "--scan", description = "After loading, measure a SCAN of all keys and the bytes that it reads.")
     private boolean scans;
 
@@ -170,6 +176,7 @@ public final class LargeDataCommand implements Callable<Integer> {
                                             spec.commandLine().getParseResult().originalArgs()))
                     .fact("data", String.format(Locale.ROOT, "%,d keys with values of %,d bytes", keys, size))
                     .fact("server memory limit", limit == null ? "no limit set here" : limit)
+                    .fact("disk model", diskModel)
                     .fact("connections", clients);
             try (Turns turns = new Turns(contenders)) {
                 WholeDataset dataset = new WholeDataset(turns, progress, keys, size);
@@ -204,6 +211,7 @@ public final class LargeDataCommand implements Callable<Integer> {
         ServerProcess server = ServerProcess.cairn(
                         name, checkout, scratch.directory(name), ServerProcess.freePort(), "--appendfsync", "everysec")
                 .environment("CAIRN_JAVA_OPTS", javaOptions);
+        diskModel.attach(server, scratch);
         (limit == null ? server : server.within(limit)).start();
         return server;
     }
@@ -325,14 +333,7 @@ public final class LargeDataCommand implements Callable<Integer> {
                 millis(micros.getValueAtPercentile(99)),
                 millis(micros.getValueAtPercentile(99.9)),
                 millis(micros.getMaxValue()),
-                String.format(
-                        Locale.ROOT,
-                        "%,d",
-                        outcome.eachSecond().stream()
-                                .limit(seconds)
-                                .mapToLong(Long::longValue)
-                                .min()
-                                .orElse(0)),
+                String.format(Locale.ROOT, "%,d", outcome.slowestSecond()),
                 used.bytesPer(outcome.done()),
                 String.format(Locale.ROOT, "%,d", outcome.missing()));
         progress.line(String.format(

@@ -1,6 +1,7 @@
 package io.cairn.bench.largedata;
 
 import io.cairn.bench.load.KeyLoader;
+import io.cairn.bench.load.RequestSource;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
@@ -10,7 +11,7 @@ import java.util.SplittableRandom;
  *
  * <p><i>Confined to one thread.</i>
  */
-final class Requests {
+final class Requests implements RequestSource {
     /** The maximum number of keys in a scan. */
     static final int MAX_SCANNED = 100;
 
@@ -44,17 +45,13 @@ final class Requests {
         return keys;
     }
 
-    /** Returns the maximum size of one request. */
-    int maxBytes() {
+    @Override
+    public int maxBytes() {
         return Math.max(valueBytes + 100, MAX_SCANNED * 32);
     }
 
-    /**
-     * Appends a request.
-     *
-     * @return the number of a key to write once the reply has arrived, or -1
-     */
-    long next(ByteBuffer out) {
+    @Override
+    public long next(ByteBuffer out) {
         Mix.Kind kind = mix.kind(random.nextInt(100));
         long key = kind == Mix.Kind.INSERT ? keys++ : chooser.next(keys);
         switch (kind) {
@@ -67,8 +64,12 @@ final class Requests {
         return kind == Mix.Kind.READ_THEN_UPDATE ? key : -1;
     }
 
-    /** Appends a SET. */
-    void set(ByteBuffer out, long key) {
+    @Override
+    public void followUp(ByteBuffer out, long key) {
+        set(out, key);
+    }
+
+    private void set(ByteBuffer out, long key) {
         ascii(out, "*3\r\n$3\r\nSET\r\n" + bulk(key) + "$" + valueBytes + "\r\n");
         out.put(text, random.nextInt(TEXT_BYTES), valueBytes).put((byte) '\r').put((byte) '\n');
     }

@@ -1,7 +1,9 @@
 package io.cairn.bench.largedata;
 
 import io.cairn.bench.load.KeyLoader;
+import io.cairn.bench.load.KeyScan;
 import io.cairn.bench.process.Contender;
+import io.cairn.bench.process.Usage;
 import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.ResultTable;
 import java.io.IOException;
@@ -9,9 +11,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import redis.clients.jedis.Jedis;
-import redis.clients.jedis.params.ScanParams;
-import redis.clients.jedis.resps.ScanResult;
 
 /**
  * The measurements that visit every key once: loading and SCAN.
@@ -23,8 +22,6 @@ import redis.clients.jedis.resps.ScanResult;
 record WholeDataset(Turns turns, ProgressOutput progress, long keys, int size) {
     /** The number of turns that each server gets while it is loaded. */
     private static final int LOAD_TURNS = 8;
-
-    private static final int SCAN_COUNT = 1000;
 
     /** Loads the given servers in turns. */
     ResultTable load(List<Contender> contenders) throws IOException, InterruptedException {
@@ -70,7 +67,7 @@ record WholeDataset(Turns turns, ProgressOutput progress, long keys, int size) {
             turns.giveTo(contender);
             Usage before = Usage.of(contender);
             long started = System.nanoTime();
-            long found = scan(contender);
+            long found = KeyScan.count(contender, "*");
             double seconds = (System.nanoTime() - started) / 1e9;
             Usage used = Usage.of(contender).since(before);
             table.row(
@@ -82,17 +79,5 @@ record WholeDataset(Turns turns, ProgressOutput progress, long keys, int size) {
                     Usage.megabytes(used.readBytes()));
         }
         return table;
-    }
-
-    private static long scan(Contender contender) {
-        try (Jedis client = contender.client()) {
-            long found = 0;
-            ScanResult<byte[]> step = new ScanResult<>(ScanParams.SCAN_POINTER_START_BINARY, List.of());
-            do {
-                step = client.scan(step.getCursorAsBytes(), new ScanParams().count(SCAN_COUNT));
-                found += step.getResult().size();
-            } while (!step.isCompleteIteration());
-            return found;
-        }
     }
 }

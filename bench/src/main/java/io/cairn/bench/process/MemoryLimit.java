@@ -64,6 +64,15 @@ public record MemoryLimit(Path group, long bytes) implements AutoCloseable {
                 group.resolve("cgroup.procs").toString());
     }
 
+    /** Returns how many processes the kernel has killed for exceeding the limit. */
+    public long kills() throws IOException {
+        Path events = group.resolve("memory.events");
+        return Files.readAllLines(Files.exists(events) ? events : group.resolve("memory.oom_control")).stream()
+                .filter(line -> line.startsWith("oom_kill "))
+                .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(' ') + 1)))
+                .sum();
+    }
+
     /** Formats the limit for display. */
     @Override
     public String toString() {

@@ -25,7 +25,7 @@ import redis.clients.jedis.exceptions.JedisException;
  * <p><i>Confined to the calling thread.</i>
  */
 public final class ServerProcess implements AutoCloseable {
-    private static final long READY_TIMEOUT_MILLIS = 120_000;
+    private static final long READY_TIMEOUT_MILLIS = 600_000;
     private static final int CLIENT_TIMEOUT_MILLIS = 60_000;
     private static final long STOP_TIMEOUT_SECONDS = 60;
 

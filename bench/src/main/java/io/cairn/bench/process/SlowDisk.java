@@ -23,8 +23,16 @@ public record SlowDisk(long readMicros, long syncMicros, long iops, long megabyt
     /** The local disk as it is. */
     public static final SlowDisk LOCAL = new SlowDisk(0, 0, 0, 0);
 
+    /** The latency and the caps of a common cloud volume. */
+    public static final SlowDisk CAPPED = new SlowDisk(1000, 1000, 3000, 125);
+
+    /** The forms that {@link #parse} accepts, as help text. */
+    public static final String FORMS = "local, slow (1 ms per read and fsync), capped (slow, with at most 3,000"
+            + " operations and 125 MB per second) or READ_MICROS:SYNC_MICROS:IOPS:MB. All but local need cc."
+            + " Default: ${DEFAULT-VALUE}";
+
     private static final SlowDisk SLOW = new SlowDisk(1000, 1000, 0, 0);
-    private static final SlowDisk CAPPED = new SlowDisk(1000, 1000, 3000, 125);
+
     private static final String SOURCE = "slow-disk.c";
 
     /** Parses {@code local}, {@code slow}, {@code capped} or {@code READ_MICROS:SYNC_MICROS:IOPS:MB}. */
@@ -44,14 +52,15 @@ public record SlowDisk(long readMicros, long syncMicros, long iops, long megabyt
     }
 
     /** Puts a server on this disk from its next start. The library is compiled into the scratch directory. */
-    public ServerProcess attach(ServerProcess server, Scratch scratch) throws IOException, InterruptedException {
-        return equals(LOCAL)
-                ? server
-                : server.environment("LD_PRELOAD", library(scratch).toString())
-                        .environment("SLOW_DISK_READ_MICROS", Long.toString(readMicros))
-                        .environment("SLOW_DISK_SYNC_MICROS", Long.toString(syncMicros))
-                        .environment("SLOW_DISK_IOPS", Long.toString(iops))
-                        .environment("SLOW_DISK_BYTES", Long.toString(megabytesPerSecond * 1_000_000));
+    public void attach(ServerProcess server, Scratch scratch) throws IOException, InterruptedException {
+        if (equals(LOCAL)) {
+            return;
+        }
+        server.environment("LD_PRELOAD", library(scratch).toString())
+                .environment("SLOW_DISK_READ_MICROS", Long.toString(readMicros))
+                .environment("SLOW_DISK_SYNC_MICROS", Long.toString(syncMicros))
+                .environment("SLOW_DISK_IOPS", Long.toString(iops))
+                .environment("SLOW_DISK_BYTES", Long.toString(megabytesPerSecond * 1_000_000));
     }
 
     private static Path library(Scratch scratch) throws IOException, InterruptedException {

@@ -7,8 +7,12 @@ import java.util.SplittableRandom;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Pipeline;
 
-/** Loads small JSON documents with the same field names and random contents. */
-final class JsonValues {
+/**
+ * Small JSON documents with the same field names and random contents.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class JsonValues {
     private static final List<String> PLANS = List.of("free", "basic", "team", "enterprise");
     private static final List<String> COUNTRIES = List.of("BR", "DE", "FR", "GB", "IN", "JP", "US");
     private static final int PIPELINE = 1000;
@@ -33,7 +37,8 @@ final class JsonValues {
         return bytes;
     }
 
-    private static String document(long number, SplittableRandom random) {
+    /** Returns a document of about 150 bytes. */
+    public static String document(long number, SplittableRandom random) {
         String name = Long.toString(random.nextLong(1L << 40), Character.MAX_RADIX);
         return "{\"id\":" + number + ",\"name\":\"" + name + "\",\"email\":\"" + name + "@example.com\",\"country\":\""
                 + COUNTRIES.get(random.nextInt(COUNTRIES.size())) + "\",\"plan\":\""

@@ -12,12 +12,12 @@ import redis.clients.jedis.Jedis;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-record ReplicationPair(ServerProcess primary, ServerProcess replica) {
-    private static final long TIMEOUT_NANOS = 900_000_000_000L;
+public record ReplicationPair(ServerProcess primary, ServerProcess replica) {
+    private static final long TIMEOUT_NANOS = 3_600_000_000_000L;
     private static final long POLL_MILLIS = 5;
 
     /** Starts replication. */
-    void attach() {
+    public void attach() {
         try (Jedis jedis = replica.client()) {
             jedis.replicaof("127.0.0.1", primary.port());
         }
@@ -28,7 +28,7 @@ record ReplicationPair(ServerProcess primary, ServerProcess replica) {
     }
 
     /** Waits until the link is up and both servers have the same number of keys. */
-    void awaitSameKeys() throws IOException, InterruptedException {
+    public void awaitSameKeys() throws IOException, InterruptedException {
         await("the link", this::up);
         await("equal numbers of keys", () -> keys(primary) == keys(replica));
     }
@@ -40,7 +40,7 @@ record ReplicationPair(ServerProcess primary, ServerProcess replica) {
     }
 
     /** Waits until the replica has applied the primary's current offset. */
-    void awaitSameOffset() throws IOException, InterruptedException {
+    public void awaitSameOffset() throws IOException, InterruptedException {
         long offset = number(primary, "replication", "master_repl_offset");
         await("offset " + offset, () -> up() && number(replica, "replication", "slave_repl_offset") >= offset);
     }
@@ -65,7 +65,7 @@ record ReplicationPair(ServerProcess primary, ServerProcess replica) {
     }
 
     /** Returns a numeric INFO field, or 0 if the server does not report it. */
-    static long number(ServerProcess server, String section, String field) {
+    public static long number(ServerProcess server, String section, String field) {
         String value = server.info(section, field);
         return value == null ? 0 : Long.parseLong(value);
     }

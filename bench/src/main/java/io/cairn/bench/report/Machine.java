@@ -5,11 +5,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** Describes the machine on which a benchmark runs. */
-final class Machine {
+/**
+ * Describes the machine on which a benchmark runs.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class Machine {
     private Machine() {}
 
-    static String describe() {
+    /** Returns the processors, memory, kernel and load average in one line. */
+    public static String describe() {
         return String.format(
                 Locale.ROOT,
                 "%d processors (%s), %s MiB of memory, %s %s, load average %s",

@@ -1,4 +1,4 @@
-package io.cairn.bench.largedata;
+package io.cairn.bench.load;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
@@ -25,12 +26,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class Load {
+public final class Load {
     private static final long MAX_MICROS = 600_000_000;
     private static final int READ_BYTES = 1 << 18;
     private static final long NAP_NANOS = 100_000;
 
-    private final Requests requests;
+    private final RequestSource requests;
     private final int pipeline;
     private final double perSecond;
     private final Histogram micros = new Histogram(MAX_MICROS, 3);
@@ -41,11 +42,12 @@ final class Load {
     private long startNanos;
     private long sent;
     private long done;
+    private long limit = Long.MAX_VALUE;
 
     /**
      * @param perSecond the request rate, or 0 for maximum throughput
      */
-    Load(Requests requests, int pipeline, double perSecond) {
+    public Load(RequestSource requests, int pipeline, double perSecond) {
         this.requests = requests;
         this.pipeline = pipeline;
         this.perSecond = perSecond;
@@ -54,16 +56,33 @@ final class Load {
     /**
      * The result of a run.
      *
+     * <p><i>Immutable.</i>
+     *
      * @param seconds the elapsed time
      * @param done the number of completed requests
      * @param missing the number of requested keys that did not exist
      * @param micros the request latencies
      * @param eachSecond the completed requests in each second
      */
-    record Outcome(double seconds, long done, long missing, Histogram micros, List<Long> eachSecond) {
-        double perSecond() {
+    public record Outcome(double seconds, long done, long missing, Histogram micros, List<Long> eachSecond) {
+        /** Returns the mean throughput. */
+        public double perSecond() {
             return done / seconds;
         }
+
+        /** Returns the fewest requests that completed in any full second. */
+        public long slowestSecond() {
+            return IntStream.range(0, (int) seconds)
+                    .mapToLong(second -> second < eachSecond.size() ? eachSecond.get(second) : 0)
+                    .min()
+                    .orElse(done);
+        }
+    }
+
+    /** Runs until the given number of requests have been answered. */
+    public Outcome complete(String host, int port, int count, long total) throws IOException {
+        limit = total;
+        return run(host, port, count, Integer.MAX_VALUE);
     }
 
     /**
@@ -71,7 +90,7 @@ final class Load {
      *
      * @throws IOException if the server closes a connection or returns an error
      */
-    Outcome run(String host, int port, int count, int seconds) throws IOException {
+    public Outcome run(String host, int port, int count, int seconds) throws IOException {
         try (Selector selector = Selector.open()) {
             for (int i = 0; i < count; i++) {
                 Connection connection = new Connection(host, port, selector);
@@ -81,7 +100,7 @@ final class Load {
             startNanos = System.nanoTime();
             long endNanos = startNanos + TimeUnit.SECONDS.toNanos(seconds);
             long now = startNanos;
-            while (now < endNanos) {
+            while (now < endNanos && done < limit) {
                 sendWhatIsDue(now);
                 wait(selector, now);
                 now = System.nanoTime();
@@ -102,10 +121,11 @@ final class Load {
     }
 
     private void sendWhatIsDue(long now) throws IOException {
-        while (!idle.isEmpty() && (perSecond == 0 || dueNanos() <= now)) {
+        while (!idle.isEmpty() && sent < limit && (perSecond == 0 || dueNanos() <= now)) {
             long due = perSecond == 0 ? System.nanoTime() : dueNanos();
-            sent += pipeline;
-            idle.remove().send(due);
+            int count = (int) Math.min(pipeline, limit - sent);
+            sent += count;
+            idle.remove().send(due, count);
         }
     }
 
@@ -147,7 +167,8 @@ final class Load {
         private final SelectionKey key;
         private final Replies replies = new Replies();
         private final ByteBuffer output;
-        private final long[] toWrite = new long[pipeline];
+        private final long[] followUps = new long[pipeline];
+        private int size;
         private int writes;
         private int awaited;
         private long dueNanos;
@@ -160,16 +181,17 @@ final class Load {
             output = ByteBuffer.allocateDirect(pipeline * requests.maxBytes());
         }
 
-        void send(long due) throws IOException {
+        void send(long due, int count) throws IOException {
+            size = count;
             dueNanos = due;
             output.clear();
-            for (int i = 0; i < pipeline; i++) {
+            for (int i = 0; i < count; i++) {
                 long key = requests.next(output);
                 if (key >= 0) {
-                    toWrite[writes++] = key;
+                    followUps[writes++] = key;
                 }
             }
-            awaited = pipeline;
+            awaited = count;
             output.flip();
             write();
         }
@@ -197,17 +219,17 @@ final class Load {
                 return;
             }
             if (writes > 0) {
-                writeWhatWasRead();
+                sendFollowUps();
                 return;
             }
-            note(dueNanos, now, pipeline);
+            note(dueNanos, now, size);
             idle.add(this);
         }
 
-        private void writeWhatWasRead() throws IOException {
+        private void sendFollowUps() throws IOException {
             output.clear();
             for (int i = 0; i < writes; i++) {
-                requests.set(output, toWrite[i]);
+                requests.followUp(output, followUps[i]);
             }
             awaited = writes;
             writes = 0;

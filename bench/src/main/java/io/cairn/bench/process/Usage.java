@@ -1,8 +1,5 @@
-package io.cairn.bench.largedata;
+package io.cairn.bench.process;
 
-import io.cairn.bench.process.Contender;
-import io.cairn.bench.process.Scratch;
-import io.cairn.bench.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,17 +15,26 @@ import redis.clients.jedis.Jedis;
  *
  * @param readBytes the bytes read from the disk
  * @param requestedBytes the bytes returned by read calls, including those from the page cache
+ * @param readCalls the number of those calls
  */
-record Usage(long cpuNanos, long readBytes, long requestedBytes, long writtenBytes) {
+public record Usage(long cpuNanos, long readBytes, long requestedBytes, long readCalls, long writtenBytes) {
     /** The neutral element of {@link #plus}. */
-    static final Usage NONE = new Usage(0, 0, 0, 0);
+    public static final Usage NONE = new Usage(0, 0, 0, 0, 0);
 
-    private static final Usage UNKNOWN = new Usage(-1, -1, -1, -1);
+    private static final Usage UNKNOWN = new Usage(-1, -1, -1, -1, -1);
 
     /** Reads a server's counters, which are unknown if it is remote or belongs to another user. */
-    static Usage of(Contender contender) {
+    public static Usage of(Contender contender) {
         try {
-            long pid = Long.parseLong(String.valueOf(info(contender, "server", "process_id")));
+            return of(Long.parseLong(String.valueOf(info(contender, "server", "process_id"))));
+        } catch (NumberFormatException e) {
+            return UNKNOWN;
+        }
+    }
+
+    /** Reads the counters of a local process. */
+    public static Usage of(long pid) {
+        try {
             Path file = Path.of("/proc/" + pid + "/io");
             return new Usage(
                     ProcessHandle.of(pid)
@@ -37,6 +43,7 @@ record Usage(long cpuNanos, long readBytes, long requestedBytes, long writtenByt
                             .orElse(0L),
                     number(file, "read_bytes:"),
                     number(file, "rchar:"),
+                    number(file, "syscr:"),
                     number(file, "write_bytes:"));
         } catch (IOException | NumberFormatException e) {
             return UNKNOWN;
@@ -53,11 +60,12 @@ record Usage(long cpuNanos, long readBytes, long requestedBytes, long writtenByt
     }
 
     /** The usage between an earlier reading and this one. */
-    Usage since(Usage before) {
+    public Usage since(Usage before) {
         return add(before, -1);
     }
 
-    Usage plus(Usage other) {
+    /** Returns the sum of two usages. */
+    public Usage plus(Usage other) {
         return add(other, 1);
     }
 
@@ -68,28 +76,29 @@ record Usage(long cpuNanos, long readBytes, long requestedBytes, long writtenByt
                         cpuNanos + sign * other.cpuNanos,
                         readBytes + sign * other.readBytes,
                         requestedBytes + sign * other.requestedBytes,
+                        readCalls + sign * other.readCalls,
                         writtenBytes + sign * other.writtenBytes);
     }
 
     /** Formats the CPU time per request in microseconds. */
-    String cpuPer(long requests) {
+    public String cpuPer(long requests) {
         return cpuNanos < 0 || requests == 0 ? "?" : String.format(Locale.ROOT, "%.1f", cpuNanos / 1e3 / requests);
     }
 
     /** Formats the bytes read and written per request, such as {@code 4,310 / 12}. */
-    String bytesPer(long requests) {
+    public String bytesPer(long requests) {
         return readBytes < 0 || requests == 0
                 ? "?"
                 : String.format(Locale.ROOT, "%,d / %,d", readBytes / requests, writtenBytes / requests);
     }
 
     /** Formats a byte count, which is negative if it is unknown, in MiB. */
-    static String megabytes(long bytes) {
+    public static String megabytes(long bytes) {
         return bytes < 0 ? "?" : String.format(Locale.ROOT, "%,d", bytes >> 20);
     }
 
     /** Returns an INFO field, or null if it is absent. */
-    static @Nullable String info(Contender contender, String section, String field) {
+    private static @Nullable String info(Contender contender, String section, String field) {
         try (Jedis jedis = contender.client()) {
             for (String line : jedis.info(section).split("\r\n", -1)) {
                 if (line.startsWith(field + ":")) {
@@ -101,7 +110,7 @@ record Usage(long cpuNanos, long readBytes, long requestedBytes, long writtenByt
     }
 
     /** Returns the size of a child server's files, or -1 for an external server. */
-    static long diskBytes(Contender contender) throws IOException {
+    public static long diskBytes(Contender contender) throws IOException {
         ServerProcess child = contender.process();
         return child == null ? -1 : Scratch.bytes(child.directory(), "");
     }

@@ -1,4 +1,4 @@
-package io.cairn.bench.largedata;
+package io.cairn.bench.load;
 
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

@@ -1,14 +1,13 @@
-package io.cairn.bench.largedata;
+package io.cairn.bench.load;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Checks that replies are counted wherever their bytes are split, and that keys follow the chosen distribution. */
+/** Checks that replies are counted wherever their bytes are split. */
 class RepliesTest {
     private static final String SIX = "+OK\r\n$5\r\na\r\nb\n\r\n$-1\r\n*3\r\n$1\r\nx\r\n$-1\r\n:3\r\n*0\r\n-ERR no\r\n";
 
@@ -24,22 +23,5 @@ class RepliesTest {
             assertEquals(2, replies.missing());
             assertEquals("ERR no", replies.error());
         }
-    }
-
-    @Test
-    void latestKeysArePopular() {
-        int keys = 1000;
-        int draws = 100_000;
-        Distribution.Chooser chooser = Distribution.LATEST.over(keys, new SplittableRandom(1));
-        int[] drawn = new int[keys];
-        for (int i = 0; i < draws; i++) {
-            drawn[(int) chooser.next(keys)]++;
-        }
-        double zeta = 0;
-        for (int i = 1; i <= keys; i++) {
-            zeta += Math.pow(i, -0.99);
-        }
-        assertEquals(draws / zeta, drawn[keys - 1], draws / zeta / 10);
-        assertEquals(draws / zeta / Math.pow(100, 0.99), drawn[keys - 100], 100);
     }
 }

@@ -1,0 +1,81 @@
+package io.cairn.bench.scale;
+
+import io.cairn.bench.process.Program;
+import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.recovery.ReplicationPair;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A server to measure: a checkout of Cairn, or Kvrocks.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param checkout the checkout of Cairn, or null for Kvrocks
+ * @param options additional command line arguments
+ */
+record Product(String name, @Nullable Path checkout, List<String> options) {
+    static final Product KVROCKS = new Product("kvrocks", null, List.of());
+
+    /** The memory that the caches of Kvrocks are sized for if there is no limit. */
+    private static final long DEFAULT_MEGABYTES = 1024;
+
+    boolean isCairn() {
+        return checkout != null;
+    }
+
+    Product with(String... more) {
+        return new Product(
+                name, checkout, Stream.concat(options.stream(), Stream.of(more)).toList());
+    }
+
+    /** Prepares a server for a memory limit in MiB, or 0 for none. Cairn finds the limit by itself. */
+    ServerProcess server(Path directory, long megabytes) throws IOException, InterruptedException {
+        List<String> arguments = new ArrayList<>();
+        if (checkout != null) {
+            Collections.addAll(arguments, "--appendfsync", "everysec");
+            arguments.addAll(options);
+            return ServerProcess.cairn(
+                    name, checkout, directory, ServerProcess.freePort(), arguments.toArray(String[]::new));
+        }
+        long memory = megabytes == 0 ? DEFAULT_MEGABYTES : megabytes;
+        // In 512 MiB, this gives a block cache of 200 MiB and three write buffers of 32 MiB.
+        arguments.addAll(List.of("--rocksdb.block_cache_size", Long.toString(memory * 200 / 512)));
+        arguments.addAll(List.of("--rocksdb.write_buffer_size", Long.toString(Math.min(64, memory / 16))));
+        arguments.addAll(List.of("--rocksdb.max_write_buffer_number", "3"));
+        arguments.addAll(List.of("--rocksdb.wal_size_limit_mb", "0", "--rocksdb.wal_ttl_seconds", "0"));
+        arguments.addAll(
+                List.of("--workers", Integer.toString(Runtime.getRuntime().availableProcessors())));
+        arguments.addAll(options);
+        return ServerProcess.peer(
+                name,
+                Program.peer("kvrocks-2.14"),
+                directory,
+                ServerProcess.freePort(),
+                arguments.toArray(String[]::new));
+    }
+
+    /** Runs a subcommand of {@code cairn}. */
+    Program tool(Object... arguments) throws IOException, InterruptedException {
+        Path launcher = Objects.requireNonNull(checkout, "only Cairn has tools").resolve("bin/cairn");
+        return Program.run(
+                Stream.concat(Stream.of(launcher), Stream.of(arguments)).toArray());
+    }
+
+    /** Waits until no flush or compaction has been running for half a second. */
+    void awaitCompactions(ServerProcess server) throws InterruptedException {
+        String section = isCairn() ? "rows" : "rocksdb";
+        String prefix = isCairn() ? "rows" : "num";
+        for (int idle = 0; idle < 5; Thread.sleep(100)) {
+            long running = ReplicationPair.number(server, section, prefix + "_running_compactions")
+                    + ReplicationPair.number(server, section, prefix + "_running_flushes");
+            idle = running == 0 ? idle + 1 : 0;
+        }
+    }
+}

@@ -1,0 +1,169 @@
+package io.cairn.bench.scale;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.text.DecimalFormat;
+import java.text.DecimalFormatSymbols;
+import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.function.DoubleUnaryOperator;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Draws the throughput and the bytes read per GET against the ratio of data to memory, as SVG.
+ *
+ * <p>The points accumulate in a file beside the datasets, so that separate runs contribute to one chart. A later point
+ * replaces an earlier one with the same server and ratio.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+final class ScaleChart {
+    private static final String POINTS = "points.tsv";
+    private static final List<String> COLORS = List.of("#0b62a4", "#d9730d", "#6b6b6b");
+    private static final List<Double> TICKS = List.of(0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 30.0);
+    private static final int PANEL = 400;
+    private static final int LEFT = 60;
+    private static final int WIDTH = 320;
+    private static final int TOP = 34;
+    private static final int HEIGHT = 200;
+
+    private final Map<String, NavigableMap<Double, Point>> series = new LinkedHashMap<>();
+    private final StringBuilder svg = new StringBuilder();
+
+    /** The uniform GETs of one server at one ratio of data to memory. */
+    record Point(String server, double ratio, double perSecond, double readBytes) {}
+
+    private ScaleChart() {}
+
+    static void record(Path data, Point point) throws IOException {
+        String line = String.format(
+                Locale.ROOT, "%s\t%.4f\t%.0f\t%.0f%n", point.server, point.ratio, point.perSecond, point.readBytes);
+        Files.writeString(data.resolve(POINTS), line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    }
+
+    /** Returns the chart of all points that have been recorded in a directory. */
+    static String draw(Path data) throws IOException {
+        ScaleChart chart = new ScaleChart();
+        for (String line : Files.readAllLines(data.resolve(POINTS))) {
+            String[] cells = line.split("\t", -1);
+            Point point = new Point(
+                    cells[0], Double.parseDouble(cells[1]), Double.parseDouble(cells[2]), Double.parseDouble(cells[3]));
+            chart.series
+                    .computeIfAbsent(point.server, server -> new TreeMap<>())
+                    .put(point.ratio, point);
+        }
+        return chart.draw();
+    }
+
+    private String draw() {
+        add(
+                "<svg xmlns='http://www.w3.org/2000/svg' width='800' height='305' font-family='sans-serif' font-size='12'>");
+        add("<rect width='800' height='305' fill='white'/>");
+        panel(0, "Uniform GETs per second", Point::perSecond);
+        panel(PANEL, "KB read from disk per GET", point -> point.readBytes / 1000);
+        int index = 0;
+        for (String server : series.keySet()) {
+            int x = LEFT + 110 * index;
+            add("<circle cx='%d' cy='291' r='4' fill='%s'/>", x, color(index++));
+            text(x + 10, 295, "start", Character.toUpperCase(server.charAt(0)) + server.substring(1));
+        }
+        add("</svg>");
+        return svg.toString();
+    }
+
+    /** Draws a panel whose vertical axis is logarithmic if the values call for that, and otherwise starts at 0. */
+    private void panel(int offset, String title, ToDoubleFunction<Point> value) {
+        DoubleSummaryStatistics range = points().mapToDouble(value).summaryStatistics();
+        double max = Math.max(1, range.getMax());
+        boolean isLogarithmic = range.getMin() >= 1 && max > 10 * range.getMin();
+        List<Double> ticks = isLogarithmic ? logarithmicTicks(range.getMin(), max) : linearTicks(max);
+        DoubleUnaryOperator scale = isLogarithmic ? Math::log : DoubleUnaryOperator.identity();
+        double low = scale.applyAsDouble(ticks.get(0));
+        double high = scale.applyAsDouble(ticks.get(ticks.size() - 1));
+        DoubleUnaryOperator y = number -> TOP + HEIGHT * (high - scale.applyAsDouble(number)) / (high - low);
+
+        int left = offset + LEFT;
+        add("<text x='%d' y='18' font-weight='bold'>%s</text>", left, title);
+        for (double tick : ticks) {
+            double at = y.applyAsDouble(tick);
+            add("<path d='M%d %.1fh%d' stroke='#ddd'/>", left, at, WIDTH);
+            text(left - 6, at + 4, "end", label(tick));
+        }
+        for (double tick : TICKS) {
+            text(left + x(tick), TOP + HEIGHT + 17, "middle", label(tick));
+        }
+        text(left + WIDTH / 2.0, TOP + HEIGHT + 35, "middle", "ratio of data to memory");
+        int index = 0;
+        for (NavigableMap<Double, Point> points : series.values()) {
+            String color = color(index++);
+            StringJoiner line = new StringJoiner(" ");
+            for (Point point : points.values()) {
+                double atX = left + x(point.ratio);
+                double atY = y.applyAsDouble(value.applyAsDouble(point));
+                add("<circle cx='%.1f' cy='%.1f' r='3' fill='%s'/>", atX, atY, color);
+                line.add(String.format(Locale.ROOT, "%.1f,%.1f", atX, atY));
+            }
+            add("<polyline points='%s' fill='none' stroke='%s' stroke-width='2'/>", line, color);
+        }
+    }
+
+    private Stream<Point> points() {
+        return series.values().stream().flatMap(points -> points.values().stream());
+    }
+
+    private double x(double ratio) {
+        DoubleSummaryStatistics range = DoubleStream.concat(
+                        points().mapToDouble(Point::ratio), TICKS.stream().mapToDouble(Double::doubleValue))
+                .summaryStatistics();
+        return 8 + (WIDTH - 16) * Math.log(ratio / range.getMin()) / Math.log(range.getMax() / range.getMin());
+    }
+
+    /** Returns the numbers of the sequence 1, 3, 10, 30, ... that enclose a range. */
+    private static List<Double> logarithmicTicks(double min, double max) {
+        List<Double> ticks = new ArrayList<>();
+        for (int i = 0; ticks.isEmpty() || ticks.get(ticks.size() - 1) < max; i++) {
+            double tick = Math.pow(10, Math.floorDiv(i, 2)) * (i % 2 == 0 ? 1 : 3);
+            if (tick <= min) {
+                ticks.clear();
+            }
+            ticks.add(tick);
+        }
+        return ticks;
+    }
+
+    private static List<Double> linearTicks(double max) {
+        double power = Math.pow(10, Math.floor(Math.log10(max)));
+        double step = max / power > 5 ? 2 * power : max / power > 2 ? power : power / 2;
+        return IntStream.rangeClosed(0, (int) Math.ceil(max / step))
+                .mapToObj(i -> i * step)
+                .toList();
+    }
+
+    private static String label(double number) {
+        return new DecimalFormat("#,##0.##", DecimalFormatSymbols.getInstance(Locale.ROOT)).format(number);
+    }
+
+    private static String color(int index) {
+        return COLORS.get(index % COLORS.size());
+    }
+
+    private void text(double x, double y, String anchor, String text) {
+        add("<text x='%.1f' y='%.1f' text-anchor='%s'>%s</text>", x, y, anchor, text);
+    }
+
+    private void add(String format, Object... values) {
+        svg.append(String.format(Locale.ROOT, format, values)).append('\n');
+    }
+}

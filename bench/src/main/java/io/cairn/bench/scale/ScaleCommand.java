@@ -1,0 +1,168 @@
+package io.cairn.bench.scale;
+
+import io.cairn.bench.process.SlowDisk;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/**
+ * {@code cairn-bench scale}: measures how throughput, I/O and disk space change as the data outgrows memory.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+@Command(
+        name = "scale",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = "Measures data of up to thirty times the memory limit, beside Kvrocks under the same limit.")
+public final class ScaleCommand implements Callable<Integer> {
+    private enum Part {
+        KEYS,
+        GROWN,
+        HOT,
+        JSON,
+        OVERWRITES,
+        LARGEST,
+        NONE
+    }
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--parts",
+            split = ",",
+            defaultValue = "keys,grown,hot,json,overwrites",
+            description = {
+                "keys: GET, absent GET and SET among small keys that were bulk-loaded.",
+                "grown: the same on a node that started empty, and after its restart.",
+                "hot: a large hot set against a small one, in 1024 MiB.",
+                "json: the compression ratio.",
+                "overwrites: space and stalls under overwrites of 1 KB, in 768 MiB.",
+                "largest: overwrites, kill -9, GET, full resync and backup; Cairn only.",
+                "none: only draw the --chart.",
+                "Default: ${DEFAULT-VALUE}"
+            })
+    private List<Part> parts = List.of();
+
+    @Option(
+            names = "--keys",
+            split = ",",
+            defaultValue = "1600000,8000000,16000000,48000000",
+            description = "The sizes of the part keys. Default: ${DEFAULT-VALUE}")
+    private List<Long> keys = List.of();
+
+    @Option(
+            names = "--grown-keys",
+            split = ",",
+            defaultValue = "8000000",
+            description = "The sizes of the part grown. Default: ${DEFAULT-VALUE}")
+    private List<Long> grownKeys = List.of();
+
+    @Option(
+            names = "--grown-order",
+            defaultValue = "random",
+            description = "The order of its keys: random, or sorted, which is faster. Default: ${DEFAULT-VALUE}")
+    private ManyKeys.Order order = ManyKeys.Order.RANDOM;
+
+    @Option(
+            names = "--hot-among",
+            defaultValue = "16000000",
+            description = "The keys of the part hot, and also its fields. Default: ${DEFAULT-VALUE}")
+    private long hotAmong;
+
+    @Option(names = "--hot-small", defaultValue = "50000", description = "The small hot set. Default: ${DEFAULT-VALUE}")
+    private long hotSmall;
+
+    @Option(
+            names = "--hot-large",
+            defaultValue = "2500000",
+            description = "The large hot set. Default: ${DEFAULT-VALUE}")
+    private long hotLarge;
+
+    @Option(
+            names = "--hot-phases",
+            split = ",",
+            defaultValue = "keys,scan,fields,keys",
+            description = "The sequence of hot sets and SCANs on one node. Default: ${DEFAULT-VALUE}")
+    private List<HotSets.Phase> phases = List.of();
+
+    @Option(names = "--json-keys", defaultValue = "900000", description = "The JSON values. Default: ${DEFAULT-VALUE}")
+    private long jsonKeys;
+
+    @Option(
+            names = "--overwritten-keys",
+            defaultValue = "2000000",
+            description = "The keys of the part overwrites. Default: ${DEFAULT-VALUE}")
+    private long overwrittenKeys;
+
+    @Option(
+            names = "--largest-keys",
+            defaultValue = "200000000",
+            description = "The keys of the part largest. Default: ${DEFAULT-VALUE}")
+    private long largestKeys;
+
+    @Option(names = "--clients", defaultValue = "50", description = "Connections. Default: ${DEFAULT-VALUE}")
+    private int connections;
+
+    @Option(names = "--pipeline", defaultValue = "16", description = "Pipeline depth. Default: ${DEFAULT-VALUE}")
+    private int pipeline;
+
+    @Option(names = "--disk", defaultValue = "local", description = "The disk: " + SlowDisk.FORMS)
+    private SlowDisk disk = SlowDisk.LOCAL;
+
+    @Option(
+            names = "--chart",
+            paramLabel = "FILE",
+            description = "Draw the GETs of the parts keys and largest as SVG, including those that earlier runs have"
+                    + " recorded in points.tsv in --data.")
+    private @Nullable Path chart;
+
+    @Mixin
+    private TestbedOptions options = new TestbedOptions();
+
+    /** Runs the selected parts. */
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        try (Testbed testbed = new Testbed(options, spec.commandLine().getOut())) {
+            for (Part part : parts) {
+                run(part, testbed, new Node.Clients(connections, pipeline));
+            }
+            if (chart != null) {
+                Files.writeString(chart, ScaleChart.draw(testbed.data()));
+            }
+            return testbed.status();
+        }
+    }
+
+    private void run(Part part, Testbed testbed, Node.Clients clients) throws IOException, InterruptedException {
+        LongFunction<ManyKeys> manyKeys =
+                count -> new ManyKeys(testbed, disk, clients, Dataset.Group.strings(count, Value.SHORT));
+        switch (part) {
+            case KEYS -> {
+                for (long count : keys) {
+                    manyKeys.apply(count).loaded();
+                }
+            }
+            case GROWN -> {
+                for (long count : grownKeys) {
+                    manyKeys.apply(count).grown(order);
+                }
+            }
+            case HOT -> new HotSets(testbed, disk, clients, hotAmong, hotSmall, hotLarge).run(phases);
+            case JSON -> new DiskSpace(testbed, disk, clients).compression(jsonKeys);
+            case OVERWRITES -> new DiskSpace(testbed, disk, clients).overwrites(overwrittenKeys);
+            case LARGEST -> manyKeys.apply(largestKeys).operations();
+            case NONE -> {}
+        }
+    }
+}

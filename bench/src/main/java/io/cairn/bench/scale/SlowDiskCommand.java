@@ -1,0 +1,184 @@
+package io.cairn.bench.scale;
+
+import static io.cairn.server.command.TextBytes.ascii;
+
+import io.cairn.bench.process.SlowDisk;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/**
+ * {@code cairn-bench slow-disk}: measures access to cold data on a modelled network volume.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+@Command(
+        name = "slow-disk",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = "Measures clients, replicas and recovery on cold data with the latency and the caps of a network"
+                + " volume. Cairn uses direct reads. Kvrocks has none, and is delayed when it misses the page cache.")
+public final class SlowDiskCommand implements Callable<Integer> {
+    /** With their names, the fields of a small hash take 1 KB. */
+    private static final int SMALL_HASH_FIELDS = 12;
+
+    /** Kvrocks reads on its event loops, so it needs one for each read in flight. */
+    private static final String KVROCKS_WORKERS = "64";
+
+    private static final byte[] ONE = ascii("1");
+    private static final byte[] COUNTER = ascii("counter");
+
+    private enum Part {
+        HASHES,
+        COLLECTIONS,
+        REPLICA,
+        RECOVERY,
+        CAP
+    }
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--parts",
+            split = ",",
+            defaultValue = "hashes,collections,replica,recovery,cap",
+            description = {
+                "hashes: HGET and HINCRBY on many hashes of 1 KB.",
+                "collections: one large hash and one large sorted set.",
+                "replica: apply rate and lag under those HINCRBYs; Cairn only.",
+                "recovery: their replay after kill -9; Cairn only.",
+                "cap: GET of small keys on the disk 'capped'.",
+                "Default: ${DEFAULT-VALUE}"
+            })
+    private List<Part> parts = List.of();
+
+    @Option(names = "--disk", split = ",", defaultValue = "local,slow", description = "The disks: " + SlowDisk.FORMS)
+    private List<SlowDisk> disks = List.of();
+
+    @Option(names = "--hashes", defaultValue = "1500000", description = "Hashes of 1 KB. Default: ${DEFAULT-VALUE}")
+    private long hashCount;
+
+    @Option(
+            names = "--elements",
+            defaultValue = "5000000",
+            description = "Elements of each large collection. Default: ${DEFAULT-VALUE}")
+    private long elements;
+
+    @Option(
+            names = "--keys",
+            defaultValue = "16000000",
+            description = "Keys of the part cap. Default: ${DEFAULT-VALUE}")
+    private long keys;
+
+    @Option(names = "--clients", defaultValue = "200", description = "Connections. Default: ${DEFAULT-VALUE}")
+    private int connections;
+
+    @Option(names = "--pipeline", defaultValue = "1", description = "Pipeline depth. Default: ${DEFAULT-VALUE}")
+    private int pipeline;
+
+    @Mixin
+    private TestbedOptions options = new TestbedOptions();
+
+    /** Runs the selected parts on each disk. */
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        try (Testbed testbed = new Testbed(options, spec.commandLine().getOut())) {
+            for (Part part : parts) {
+                for (SlowDisk disk : part == Part.CAP ? List.of(SlowDisk.CAPPED) : disks) {
+                    run(part, testbed, disk);
+                }
+            }
+            return testbed.status();
+        }
+    }
+
+    private void run(Part part, Testbed testbed, SlowDisk disk) throws IOException, InterruptedException {
+        String title = part.name().toLowerCase(Locale.ROOT) + ", " + disk + " disk";
+        Dataset.Group hashes = Dataset.Group.hashes("hash:", hashCount, SMALL_HASH_FIELDS, Value.SHORT);
+        Traffic.Generator increments =
+                (sequence, random) -> Traffic.command("HINCRBY", hashes.keys().any(random), COUNTER, ONE);
+        ColdReplay replay = new ColdReplay(testbed, disk, clients(), Dataset.of(hashes), increments);
+        switch (part) {
+            case HASHES ->
+                measure(
+                        testbed,
+                        title,
+                        disk,
+                        Dataset.of(hashes),
+                        List.of(onElement("HGET", hashes), new Workload("HINCRBY", increments)));
+            case COLLECTIONS -> collections(testbed, title, disk);
+            case REPLICA -> testbed.runOnCairn(title, replay.dataset(), product -> replay.replica(tuned(product)));
+            case RECOVERY -> testbed.runOnCairn(title, replay.dataset(), product -> replay.recovery(tuned(product)));
+            case CAP -> {
+                Dataset.Group strings = Dataset.Group.strings(keys, Value.SHORT);
+                measure(testbed, title, disk, Dataset.of(strings), List.of(new Workload("GET", strings.gets())));
+            }
+        }
+    }
+
+    private record Workload(String name, Traffic.Generator generator) {}
+
+    private void collections(Testbed testbed, String title, SlowDisk disk) throws IOException, InterruptedException {
+        Dataset.Group hash = Dataset.Group.hashes("hash:", 1, elements, Value.NUMBER);
+        Dataset.Group set = Dataset.Group.sortedSet(elements);
+        Workload hashIncrements = new Workload(
+                "HINCRBY",
+                (sequence, random) -> Traffic.command(
+                        "HINCRBY", hash.keys().at(0), hash.elements().any(random), ONE));
+        Workload setIncrements = new Workload(
+                "ZINCRBY",
+                (sequence, random) -> Traffic.command(
+                        "ZINCRBY", set.keys().at(0), ONE, set.elements().any(random)));
+        // The two collections get separate nodes, so that each starts with nothing cached.
+        Dataset dataset = Dataset.of(hash, set);
+        measure(testbed, title, disk, dataset, List.of(onElement("HGET", hash), hashIncrements));
+        measure(
+                testbed,
+                title,
+                disk,
+                dataset,
+                List.of(onElement("ZSCORE", set), onElement("ZRANK", set), setIncrements));
+    }
+
+    private static Workload onElement(String name, Dataset.Group group) {
+        return new Workload(
+                name,
+                (sequence, random) -> Traffic.command(
+                        name, group.keys().any(random), group.elements().any(random)));
+    }
+
+    /** Runs workloads one after another on the same node. The first also serves as the warm-up. */
+    private void measure(Testbed testbed, String title, SlowDisk disk, Dataset dataset, List<Workload> workloads)
+            throws IOException, InterruptedException {
+        testbed.run(title, dataset, product -> {
+            try (Node node = testbed.start(tuned(product), dataset, testbed.megabytes(), disk)) {
+                testbed.warmUp(node, clients(), workloads.get(0).generator());
+                for (Workload workload : workloads) {
+                    Measurement result = node.measure(clients(), options.seconds, workload.generator());
+                    if (disk.iops() > 0) {
+                        testbed.print(workload.name(), "%.2f of the cap; %s", result.perSecond() / disk.iops(), result);
+                    } else {
+                        testbed.print(workload.name(), result);
+                    }
+                }
+            }
+        });
+    }
+
+    private static Product tuned(Product product) {
+        return product.isCairn()
+                ? product.with("--rocksdb-direct-reads", "yes")
+                : product.with("--workers", KVROCKS_WORKERS);
+    }
+
+    private Node.Clients clients() {
+        return new Node.Clients(connections, pipeline);
+    }
+}

@@ -1,0 +1,187 @@
+package io.cairn.bench.scale;
+
+import io.cairn.bench.process.MemoryLimit;
+import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.SlowDisk;
+import io.cairn.bench.report.Machine;
+import io.cairn.bench.report.ProgressOutput;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import redis.clients.jedis.exceptions.JedisException;
+
+/**
+ * Starts nodes on datasets, and prints results. A failed experiment is reported, and the others still run.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+final class Testbed implements AutoCloseable {
+    private static final long DEFAULT_MEGABYTES = 512;
+
+    private final TestbedOptions options;
+    private final PrintWriter out;
+    private final Scratch scratch;
+    private final Datasets datasets;
+    private final Set<String> launched = new HashSet<>();
+    private String experiment = "";
+    private int nodes;
+    private boolean hasFailed;
+
+    /** Measurements of one product. */
+    @FunctionalInterface
+    interface Experiment {
+        void run(Product product) throws IOException, InterruptedException;
+    }
+
+    Testbed(TestbedOptions options, PrintWriter out) throws IOException {
+        this.options = options;
+        this.out = out;
+        Path data = options.data;
+        // Hard links need the same file system as the datasets.
+        this.scratch = data == null
+                ? Scratch.create()
+                : new Scratch(Files.createTempDirectory(Files.createDirectories(data.toAbsolutePath()), "run-"));
+        this.datasets = new Datasets(data == null ? scratch.path() : data, scratch, ProgressOutput.standard());
+        out.println(Machine.describe());
+        out.flush();
+    }
+
+    TestbedOptions options() {
+        return options;
+    }
+
+    /** Returns the directory of the datasets. */
+    Path data() {
+        return datasets.root();
+    }
+
+    /** Returns the memory limit in MiB for experiments that have no default of their own. */
+    long megabytes() {
+        return megabytes(DEFAULT_MEGABYTES);
+    }
+
+    /** Returns the memory limit in MiB that the options specify, or else the given one. */
+    long megabytes(long otherwise) {
+        return Objects.requireNonNullElse(options.megabytes, otherwise);
+    }
+
+    /** Runs an experiment on each product, after loading the dataset that it needs, if any. */
+    void run(String title, @Nullable Dataset dataset, Experiment steps) throws IOException, InterruptedException {
+        run(title, dataset, options.products(), steps);
+    }
+
+    /** Runs an experiment that needs the tools of Cairn. */
+    void runOnCairn(String title, Dataset dataset, Experiment steps) throws IOException, InterruptedException {
+        run(title, dataset, options.products().stream().filter(Product::isCairn).toList(), steps);
+    }
+
+    private void run(String title, @Nullable Dataset dataset, List<Product> products, Experiment steps)
+            throws IOException, InterruptedException {
+        for (Product product : products) {
+            if (dataset != null) {
+                datasets.provide(product, dataset);
+            }
+            if (options.onlyPrepares) {
+                continue;
+            }
+            experiment = String.format(Locale.ROOT, "%-8s %s", product.name(), title);
+            try {
+                steps.run(product);
+            } catch (IOException | JedisException e) {
+                hasFailed = true;
+                print("FAILED", "%s %s", e, Arrays.toString(e.getSuppressed()));
+            }
+        }
+    }
+
+    /** Prints a result of the running experiment. */
+    void print(String what, String format, Object... values) {
+        out.printf(Locale.ROOT, "%s | %-22s | %s%n", experiment, what, String.format(Locale.ROOT, format, values));
+        out.flush();
+    }
+
+    /** Prints a measurement and returns it. */
+    Measurement print(String what, Measurement measurement) {
+        print(what, "%s", measurement);
+        return measurement;
+    }
+
+    /** Starts a node without data. */
+    Node startEmpty(Product product, long megabytes, SlowDisk disk) throws IOException, InterruptedException {
+        return start(product, newDirectory(), true, megabytes, disk);
+    }
+
+    /** Starts a node on a copy of a dataset. */
+    Node start(Product product, Dataset dataset, long megabytes, SlowDisk disk)
+            throws IOException, InterruptedException {
+        Path copy = newDirectory();
+        Datasets.copy(datasets.provide(product, dataset), copy);
+        return start(product, copy, true, megabytes, disk);
+    }
+
+    /** Starts a node on the kept dataset itself, which needs no space for a copy. The node must not add or delete keys. */
+    Node startInPlace(Product product, Dataset dataset, long megabytes, SlowDisk disk)
+            throws IOException, InterruptedException {
+        return start(product, datasets.provide(product, dataset), false, megabytes, disk);
+    }
+
+    /** Returns the directory in which a dataset is kept. */
+    Path directory(Product product, Dataset dataset) throws IOException, InterruptedException {
+        return datasets.provide(product, dataset);
+    }
+
+    Path newDirectory() throws IOException {
+        return scratch.directory("node-" + ++nodes);
+    }
+
+    private Node start(Product product, Path directory, boolean isTemporary, long megabytes, SlowDisk disk)
+            throws IOException, InterruptedException {
+        if (megabytes > 0 && product.isCairn() && launched.add(product.name())) {
+            // The first start of a build creates its class archive, which must not happen under the limit.
+            startEmpty(product, 0, SlowDisk.LOCAL).close();
+        }
+        Datasets.evict(directory);
+        ServerProcess server = product.server(directory, megabytes);
+        disk.attach(server, scratch);
+        MemoryLimit limit = megabytes == 0 ? null : MemoryLimit.of("cairn-bench-" + ++nodes, megabytes << 20);
+        Node node = new Node(product, server, limit, isTemporary);
+        try {
+            server.start();
+            return node;
+        } catch (IOException | InterruptedException e) {
+            try (node) {
+                throw e;
+            }
+        }
+    }
+
+    /** Reads for the warm-up time, so that the JIT compiler has run and filters and indexes are cached. */
+    void warmUp(Node node, Node.Clients clients, Traffic.Generator reads) throws IOException {
+        node.measure(clients, options.warmupSeconds, reads);
+    }
+
+    /** Returns the exit status of the command. */
+    int status() {
+        return hasFailed ? 1 : 0;
+    }
+
+    /** Deletes the temporary files, unless they include the log of a server that has failed. */
+    @Override
+    public void close() throws IOException {
+        if (hasFailed) {
+            out.println("The logs of the servers are in " + scratch.path());
+            out.flush();
+        } else {
+            scratch.close();
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package io.cairn.bench.scale;
+
+import io.cairn.bench.process.Scratch;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/**
+ * The options that {@code scale} and {@code slow-disk} share.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+final class TestbedOptions {
+    /** The servers that can be selected. */
+    enum Server {
+        CAIRN,
+        KVROCKS
+    }
+
+    @Option(
+            names = "--servers",
+            split = ",",
+            defaultValue = "cairn,kvrocks",
+            description = "The servers to measure; Kvrocks is downloaded on first use. Default: ${DEFAULT-VALUE}")
+    private List<Server> servers = List.of();
+
+    @Option(names = "--baseline", paramLabel = "CHECKOUT", description = "Also measure another checkout of Cairn.")
+    private @Nullable Path baseline;
+
+    @Option(names = "--without-cairn", description = "Omit this checkout, for example to measure only the baseline.")
+    private boolean withoutCairn;
+
+    @Option(
+            names = "--directive",
+            paramLabel = "NAME=VALUE",
+            description = "A directive for the servers of this checkout. May be repeated.")
+    private Map<String, String> directives = new LinkedHashMap<>();
+
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            description = "Keep the datasets in this directory and reuse them. Delete cairn_* in it to load them"
+                    + " again. Default: a temporary directory")
+    @Nullable
+    Path data;
+
+    @Option(names = "--prepare", description = "Only load the datasets into --data.")
+    boolean onlyPrepares;
+
+    @Option(
+            names = "--memory",
+            paramLabel = "MIB",
+            description = "The memory limit of each server, including the page cache; 0 for none. Default: 512,"
+                    + " unless a part states another")
+    @Nullable
+    Long megabytes;
+
+    @Option(names = "--seconds", defaultValue = "10", description = "Time per workload. Default: ${DEFAULT-VALUE}")
+    int seconds;
+
+    @Option(
+            names = "--warmup",
+            defaultValue = "5",
+            description = "Seconds of unmeasured reads after a server starts. Default: ${DEFAULT-VALUE}")
+    int warmupSeconds;
+
+    @Option(
+            names = "--write-seconds",
+            defaultValue = "60",
+            description = "Time per workload of sustained writes. Default: ${DEFAULT-VALUE}")
+    int writeSeconds;
+
+    List<Product> products() {
+        List<Product> products = new ArrayList<>();
+        if (servers.contains(Server.CAIRN) && !withoutCairn) {
+            List<String> arguments = new ArrayList<>();
+            directives.forEach((name, value) -> Collections.addAll(arguments, "--" + name, value));
+            products.add(new Product("cairn", Scratch.root(), arguments));
+        }
+        if (baseline != null) {
+            products.add(new Product("baseline", baseline, List.of()));
+        }
+        if (servers.contains(Server.KVROCKS)) {
+            products.add(Product.KVROCKS);
+        }
+        return products;
+    }
+}
