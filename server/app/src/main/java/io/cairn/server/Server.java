@@ -1,6 +1,7 @@
 package io.cairn.server;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.StepObserver;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.replication.Replication;
@@ -39,6 +40,7 @@ import io.cairn.server.execution.Transactions;
 import io.cairn.server.heap.HeapBudget;
 import io.cairn.server.info.Info;
 import io.cairn.server.info.InfoSection;
+import io.cairn.server.info.MemoryBudgetInfo;
 import io.cairn.server.migration.MigrateCommand;
 import io.cairn.server.monitoring.Monitoring;
 import io.cairn.server.net.LoopServices;
@@ -295,7 +297,9 @@ public final class Server implements AutoCloseable {
                 new Counters(clock));
         configuration.follow(Directives.PROPAGATION_ERRORS, value -> executor.skipErrors(value.equals("ignore")));
         DumpFile dump = new DumpFile(configuration, clock);
-        Engine engine = Engine.take(settings.options().withClock(clock), executor, steps);
+        EngineOptions options = settings.options().withClock(clock);
+        options.rocks().pool().count(MemoryBudgetInfo::networkBytes); // for as long as the pool exists
+        Engine engine = Engine.take(options, executor, steps);
         Server server;
         try {
             settings.follow(engine);

@@ -1,6 +1,7 @@
 package io.cairn.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.rocks.MemoryBudget;
@@ -8,7 +9,6 @@ import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.EngineSettings;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class EngineSettingsTest {
@@ -20,24 +20,32 @@ class EngineSettingsTest {
     }
 
     @Test
-    void movesMemoryToTheWriteBufferOnlyIfNoSizeIsConfigured() {
-        long bytes = Runtime.getRuntime().maxMemory() + (512 << 20);
-        MemoryBudget plain = MemoryBudget.of(bytes);
-        assertTrue(settings("--memory-budget", "" + bytes).budget().writeBufferBytes() > plain.writeBufferBytes());
-        for (String name : List.of("maxmemory", "rocksdb-row-cache-bytes", "rocksdb-write-buffer-bytes")) {
-            assertEquals(
-                    plain,
-                    settings("--memory-budget", "" + bytes, "--" + name, "64mb").budget(),
-                    name);
-        }
+    void configuredSizesOverrideThePool() {
+        RocksOptions pooled = settings("--maxmemory", "96mb").options().rocks();
+        assertEquals(96 << 20, pooled.pool().bytes());
+        assertEquals(96 << 20, pooled.rowCacheBytes());
+        assertEquals(48 << 20, pooled.blockCacheBytes());
+        assertEquals(64 << 20, pooled.maxBlockCacheBytes());
+
+        RocksOptions fixed = settings("--rocksdb-row-cache-bytes", "20mb", "--rocksdb-block-cache-bytes", "9mb")
+                .options()
+                .rocks();
+        assertFalse(fixed.pool().isLimited());
+        assertEquals(20 << 20, fixed.rowCacheBytes());
+        assertEquals(9 << 20, fixed.blockCacheBytes());
+        assertEquals(9 << 20, fixed.maxBlockCacheBytes());
+
+        MemoryBudget plain = settings().budget();
+        MemoryBudget small = settings("--rocksdb-write-buffer-bytes", "2mb").budget();
+        assertEquals(5 << 20, small.writeBufferBytes());
+        assertEquals(plain.poolBytes() + plain.writeBufferBytes(), small.poolBytes() + small.writeBufferBytes());
     }
 
     @Test
     void clampsMaxmemoryToTheMemoryBudget() {
         EngineSettings disk = settings("--maxmemory", "8000gb");
-        RocksOptions caches = disk.options().rocks();
-        assertTrue(caches.blockCacheBytes() + caches.rowCacheBytes()
-                <= disk.budget().blockCacheBytes() + disk.budget().rowCacheBytes());
+        assertEquals(
+                settings().budget().poolBytes(), disk.options().rocks().pool().bytes());
         assertTrue(warnings("--maxmemory", "8000gb")
                 .contains("maxmemory is clamped to " + (disk.maxMemory() >> 20) + " MB"));
 

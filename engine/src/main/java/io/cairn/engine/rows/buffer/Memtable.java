@@ -89,6 +89,11 @@ public final class Memtable {
         Arrays.stream(tables).forEach(Table::publish);
     }
 
+    /** The size of the rows that are on the heap, which are mostly long ones. */
+    public long heapBytes() {
+        return records.heapBytes();
+    }
+
     /** The number of keys in all column families. */
     public int rows() {
         int rows = 0;

@@ -82,10 +82,10 @@ public final class BulkLoad implements RowSink, AutoCloseable {
 
     /** The memory in which one writer collects rows before it writes a file. */
     public static long tableBytes(RocksOptions options) {
-        return Math.min(64 << 20, options.blockCacheBytes() / 4);
+        return Math.min(64 << 20, options.workBytes() / 4);
     }
 
-    /** The tables of parallel writers are smaller, so that three writers need no more memory than the block cache. */
+    /** The tables of parallel writers are smaller, so that three writers need no more memory than the load has leased. */
     private static long parallelTableBytes(long tableBytes) {
         return tableBytes * 2 / 3;
     }
@@ -95,7 +95,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
      * usually waiting for an fsync.
      */
     public static int parallelism(RocksOptions options) {
-        long fitting = options.blockCacheBytes() / (2 * parallelTableBytes(tableBytes(options)));
+        long fitting = options.workBytes() / (2 * parallelTableBytes(tableBytes(options)));
         return (int)
                 Math.min(fitting, Math.min(PARALLELISM_MAX, Runtime.getRuntime().availableProcessors() + 1));
     }

@@ -3,180 +3,212 @@ package io.cairn.engine.rows.cache;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayDeque;
-import java.util.Collection;
 import java.util.Deque;
-import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Allocates the off-heap memory of all row caches in segments, which can move between caches. A cache that needs more
- * memory and has less than its share takes a segment from one that has more than its share. Index tables never move.
+ * Allocates the off-heap memory of the row cache in chunks, and hands it out in segments. A chunk whose segments have
+ * all been released is left to the garbage collector, because lock-free readers may still refer to it. Index tables
+ * are never released, so they have chunks of their own.
  *
- * <p>New memory must be zeroed, and on a virtual machine the first access to a page can take 25 microseconds. Caches
- * grow during commits, which block all writers, so the {@code cache-memory} thread allocates some memory in advance.
- *
- * <p>If direct memory runs out, the caches continue at their current size.
+ * <p>If direct memory runs out, the cache continues at its current size.
  *
  * <p><i>Thread-safe.</i>
  */
-public final class CacheMemory implements AutoCloseable {
+final class CacheMemory {
     private static final Logger LOG = LoggerFactory.getLogger(CacheMemory.class);
+
     static final int SEGMENT_BYTES = 256 << 10;
 
-    /** The number of segments that every cache gets, regardless of the others. */
+    /** The number of segments that the log always gets. */
     static final int MIN_SEGMENTS = 4;
 
-    /** The divisor of the cache size that gives the share reserved for indexes. */
+    /** The divisor of the cache size that gives the share reserved for the index. */
     private static final int INDEX_SHARE = 8;
 
-    /** The unit of preallocation: large enough for huge pages, and zeroed within a few milliseconds. */
+    /** Large enough for huge pages, and for malloc to return a freed chunk to the system. */
     private static final int CHUNK_BYTES = 4 << 20;
+
+    /** A cache that is smaller than this many chunks allocates single segments. */
+    private static final int MIN_CHUNKS = 16;
 
     private static final int READY = 4;
 
-    /** The smallest total cache size for which the preallocated memory is a small fraction. */
-    private static final long PREALLOCATION_THRESHOLD_BYTES = 256L << 20;
+    /** The size of an index bucket, which should not straddle more CPU cache lines than necessary. */
+    private static final int ALIGNMENT = RowIndex.WAYS * Long.BYTES;
 
-    /** The size of a CPU cache line. An index bucket should not straddle two of them. */
-    private static final int LINE_BYTES = 64;
+    /** One allocation, and those of its segments that are not in use. */
+    private static final class Chunk {
+        final Deque<ByteBuffer> free = new ArrayDeque<>();
+        final int segments;
+
+        Chunk(ByteBuffer memory) {
+            segments = memory.capacity() / SEGMENT_BYTES;
+            for (int i = 0; i < segments; i++) {
+                free.add(memory.slice(i * SEGMENT_BYTES, SEGMENT_BYTES).order(ByteOrder.nativeOrder()));
+            }
+        }
+    }
 
     private final IntFunction<ByteBuffer> allocator;
-    private final BlockingQueue<ByteBuffer> ready = new ArrayBlockingQueue<>(READY);
-    private final Thread thread = new Thread(this::prepare, "cache-memory");
     private final int maxSegments;
-    private volatile List<RowCache> caches = List.of();
-    private final Deque<ByteBuffer> free = new ArrayDeque<>();
-    private ByteBuffer chunk = ByteBuffer.allocate(0);
-    private int left;
+    private final int chunkBytes;
+
+    private final Deque<Chunk> ready = new ArrayDeque<>();
+    private final Set<Chunk> partlyFree = new LinkedHashSet<>();
+    private final IdentityHashMap<ByteBuffer, Chunk> inUse = new IdentityHashMap<>();
+    private @Nullable Chunk tables;
+    private long tableBytes;
     private boolean isExhausted; // direct memory is exhausted
+    private volatile long bytes;
+    private volatile long limitBytes = Long.MAX_VALUE;
 
-    /** Creates the allocator for caches with the given total size, including their indexes. */
-    public CacheMemory(long bytes) {
-        this(bytes, ByteBuffer::allocateDirect);
+    /** Creates the allocator for a cache with the given maximum size, including its index. */
+    CacheMemory(long maxBytes) {
+        this(maxBytes, ByteBuffer::allocateDirect);
     }
 
-    CacheMemory(long bytes, IntFunction<ByteBuffer> allocator) {
+    CacheMemory(long maxBytes, IntFunction<ByteBuffer> allocator) {
         this.allocator = allocator;
-        maxSegments = segments(bytes);
-        left = maxSegments;
-        if (bytes >= PREALLOCATION_THRESHOLD_BYTES) {
-            thread.setDaemon(true);
-            thread.start();
-        }
+        long indexBytes = Math.max(maxBytes / INDEX_SHARE, RowIndex.TABLE_BYTES);
+        maxSegments = (int) Math.min(1 << 28, Math.max(MIN_SEGMENTS, (maxBytes - indexBytes) / SEGMENT_BYTES));
+        chunkBytes = maxBytes >= MIN_CHUNKS * CHUNK_BYTES ? CHUNK_BYTES : SEGMENT_BYTES;
     }
 
-    /** The number of segments for caches of the given total size, including their indexes. */
-    static int segments(long bytes) {
-        long indexBytes = Math.max(bytes / INDEX_SHARE, RowIndex.TABLE_BYTES);
-        return (int) Math.min(1 << 20, Math.max(MIN_SEGMENTS, (bytes - indexBytes) / SEGMENT_BYTES));
-    }
-
-    /** The maximum number of segments that one cache can have. */
+    /** The maximum number of segments of the log. */
     int maxSegments() {
-        return maxSegments + MIN_SEGMENTS;
+        return maxSegments;
     }
 
-    /** Registers the caches between which segments may move. */
-    public void shareAmong(Collection<RowCache> all) {
-        caches = List.copyOf(all);
+    /** The memory that is allocated. */
+    long bytes() {
+        return bytes;
     }
 
-    /**
-     * Returns another segment for a cache that already has {@code has}, or null if the cache must evict one of its own.
-     */
-    @Nullable
-    ByteBuffer segment(RowCache asking, int has) {
-        ByteBuffer own = take(has < MIN_SEGMENTS);
-        if (own != null || has >= asking.share()) {
-            return own;
-        }
-        for (RowCache other : caches) {
-            ByteBuffer given = other == asking ? null : other.releaseSpareSegment();
-            if (given != null) {
-                return given;
-            }
-        }
-        return null;
+    /** The size beyond which the log gets no more memory. */
+    long limitBytes() {
+        return limitBytes;
     }
 
-    private synchronized @Nullable ByteBuffer take(boolean isRequired) {
-        ByteBuffer known = free.poll();
-        if (known != null || left <= 0 && !isRequired) {
-            return known;
+    void limitBytes(long limit) {
+        limitBytes = limit;
+    }
+
+    /** Whether {@link #segment} would succeed, unless direct memory runs out. */
+    synchronized boolean hasSegment() {
+        return inUse.size() < MIN_SEGMENTS
+                || inUse.size() < maxSegments && (!partlyFree.isEmpty() || !ready.isEmpty() || mayGrow());
+    }
+
+    private boolean mayGrow() {
+        return !isExhausted && bytes + chunkBytes <= limitBytes;
+    }
+
+    /** Returns a segment for the log, or null if the cache must recycle one of its own. */
+    synchronized @Nullable ByteBuffer segment() {
+        if (!hasSegment()) {
+            return null;
         }
-        ByteBuffer segment = next(isRequired);
-        if (segment != null) {
-            left--;
+        Chunk chunk = partlyFree.isEmpty()
+                ? chunk(inUse.size() < MIN_SEGMENTS)
+                : partlyFree.iterator().next();
+        if (chunk == null) {
+            return null;
+        }
+        ByteBuffer segment = chunk.free.remove();
+        inUse.put(segment, chunk);
+        if (chunk.free.isEmpty()) {
+            partlyFree.remove(chunk);
+        } else {
+            partlyFree.add(chunk);
         }
         return segment;
     }
 
-    /**
-     * Allocates a zeroed index table, or returns null if direct memory is exhausted. Indexes have a separate allowance.
-     */
-    @Nullable
-    synchronized ByteBuffer table(boolean isRequired) {
-        return next(isRequired);
-    }
-
-    private @Nullable ByteBuffer next(boolean isRequired) {
-        if (!chunk.hasRemaining()) {
-            if (isExhausted && !isRequired) {
-                return null;
-            }
-            try {
-                chunk = chunk(isRequired);
-            } catch (OutOfMemoryError e) {
-                if (isRequired) {
-                    throw e;
-                }
-                LOG.warn(
-                        "cannot allocate direct memory; row caches stay smaller than configured bytes={} reason=\"{}\"",
-                        (long) (maxSegments - left) * SEGMENT_BYTES,
-                        e.getMessage());
-                isExhausted = true;
-                return null;
-            }
+    /** Takes back a segment of the log. */
+    synchronized void release(ByteBuffer segment) {
+        Chunk chunk = Objects.requireNonNull(inUse.remove(segment));
+        chunk.free.add(segment);
+        if (chunk.free.size() < chunk.segments) {
+            partlyFree.add(chunk);
+        } else {
+            partlyFree.remove(chunk);
+            bytes -= (long) chunk.segments * SEGMENT_BYTES;
         }
-        ByteBuffer segment = chunk.slice(chunk.position(), SEGMENT_BYTES).order(ByteOrder.nativeOrder());
-        chunk.position(chunk.position() + SEGMENT_BYTES);
-        return segment;
     }
 
-    private ByteBuffer chunk(boolean isRequired) {
-        // Required segments are allocated one at a time, so that startup does not wait for a large allocation.
-        int bytes = isRequired ? SEGMENT_BYTES : (int) Math.min(CHUNK_BYTES, Math.max(1L, left) * SEGMENT_BYTES);
-        ByteBuffer made = bytes == CHUNK_BYTES ? ready.poll() : null;
-        return made == null ? allocate(bytes) : made;
+    /** Returns a zeroed index table, or null if direct memory is exhausted. The index may exceed the limit. */
+    synchronized @Nullable ByteBuffer table() {
+        if (tables == null || tables.free.isEmpty()) {
+            tables = chunk(tableBytes == 0);
+        }
+        if (tables == null) {
+            return null;
+        }
+        tableBytes += SEGMENT_BYTES;
+        return tables.free.remove();
     }
 
-    private ByteBuffer allocate(int bytes) {
-        return allocator.apply(bytes + LINE_BYTES).alignedSlice(LINE_BYTES).slice(0, bytes);
+    /** Required memory is allocated one segment at a time, so that startup does not wait for a large allocation. */
+    private synchronized @Nullable Chunk chunk(boolean isRequired) {
+        if (!ready.isEmpty()) {
+            return ready.remove();
+        }
+        Chunk chunk = isRequired ? allocate(SEGMENT_BYTES) : isExhausted ? null : allocateIfPossible();
+        bytes += chunk == null ? 0 : (long) chunk.segments * SEGMENT_BYTES;
+        return chunk;
     }
 
-    /** Takes back segments that a cache no longer needs. */
-    synchronized void recycle(List<ByteBuffer> segments) {
-        free.addAll(segments);
-    }
-
-    private void prepare() {
+    private @Nullable Chunk allocateIfPossible() {
         try {
-            while (true) {
-                ready.put(allocate(CHUNK_BYTES));
+            return allocate(chunkBytes);
+        } catch (OutOfMemoryError e) {
+            LOG.warn(
+                    "cannot allocate direct memory; the row cache stays smaller than configured bytes={} reason=\"{}\"",
+                    bytes,
+                    e.getMessage());
+            synchronized (this) {
+                isExhausted = true;
             }
-        } catch (InterruptedException | OutOfMemoryError e) {
-            // Either closed, or out of memory, which the next cache that needs memory detects and logs.
+            return null;
         }
     }
 
-    /** Stops the thread. Memory that was handed out stays valid. */
-    @Override
-    public void close() {
-        thread.interrupt();
+    private Chunk allocate(int size) {
+        return new Chunk(
+                allocator.apply(size + ALIGNMENT).alignedSlice(ALIGNMENT).slice(0, size));
+    }
+
+    /**
+     * Allocates some memory in advance. New memory must be zeroed, and on a virtual machine the first access to a page
+     * can take 25 microseconds. The cache grows during commits, which block all writers.
+     */
+    void prepare() {
+        while (wantsReady()) {
+            Chunk chunk = allocateIfPossible();
+            if (chunk != null) {
+                synchronized (this) {
+                    ready.add(chunk);
+                    bytes += chunkBytes;
+                }
+            }
+        }
+    }
+
+    private synchronized boolean wantsReady() {
+        return ready.size() < READY && inUse.size() < maxSegments && mayGrow();
+    }
+
+    /** Releases the memory that was allocated in advance. */
+    synchronized void releaseReady() {
+        bytes -= (long) ready.size() * chunkBytes;
+        ready.clear();
     }
 }

@@ -179,11 +179,15 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
     }
 
     private static int word(AtomicLongArray layer, int hash) {
-        return (int) ((hash & 0xFFFFFFFFL) * layer.length() >>> 32);
+        return word(layer.length(), hash);
+    }
+
+    static int word(int words, int hash) {
+        return (int) ((hash & 0xFFFFFFFFL) * words >>> 32);
     }
 
     /** Four bits, chosen from other parts of the hash than those that select the word. */
-    private static long bits(int hash) {
+    static long bits(int hash) {
         long mixed = hash * MULTIPLIER;
         return 1L << (mixed >>> 58) | 1L << (mixed >>> 52) | 1L << (mixed >>> 46) | 1L << (mixed >>> 40);
     }

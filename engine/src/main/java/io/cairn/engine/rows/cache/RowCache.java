@@ -7,13 +7,11 @@ import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.ScoreKeys;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.LongAdder;
@@ -23,8 +21,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A size-bounded off-heap cache in front of RocksDB, for the hot rows of one column family and for keys that are known
- * to be absent.
+ * The part of the off-heap row cache ({@link CachedRows}) for one column family. It holds hot rows, and keys that are
+ * known to be absent.
  *
  * <p>Lookups take no lock; commits and readers that fill the cache do. Each key has a stamp, as explained in
  * {@link CommitListener}.
@@ -36,13 +34,6 @@ import org.jspecify.annotations.Nullable;
  * <p>The rows of a dropped namespace or version are removed lazily. They are never read again, their id is never
  * reused, and they are evicted first.
  *
- * <p>A full cache whose rows are being reused admits a read row only on its second request ({@link Doorkeeper}).
- * Written rows bypass that filter.
- *
- * <p>Eviction is a CLOCK sweep over the {@link RowLog}. When the oldest segment is recycled, rows that were read since
- * the last sweep are copied to the head, as are the other rows while much of the log is garbage; the rest are evicted.
- * A full index bucket evicts one row in the same way.
- *
  * <p><i>Thread-safe.</i>
  */
 public final class RowCache implements CommitListener {
@@ -52,17 +43,10 @@ public final class RowCache implements CommitListener {
     /** More stamps would reject fewer fills during concurrent writes; fewer cause less cache coherence traffic. */
     private static final int STAMPS = 1 << 12;
 
-    /**
-     * If fewer than one row in this many was read again, the cache does not hold the working set and admits every row.
-     */
-    private static final int REUSED_SHARE = 5;
-
     private static final int ENDED_MAX = 10_000;
 
-    /** After this many rows, a purge continues only while one in {@link #PURGE_SHARE} was of a dropped version. */
-    private static final int PURGE_SAMPLE = 64;
-
-    private static final int PURGE_SHARE = 8;
+    /** The number of index slots in a CPU cache line. */
+    private static final int SLOTS_PER_LINE = 8;
 
     /** Random sampling requires that at least one in this many index slots holds a row of the version. */
     private static final int SLOTS_PER_ROW_MAX = 256;
@@ -76,14 +60,14 @@ public final class RowCache implements CommitListener {
          * META rows, complete if their value was read or written, and otherwise their heads. Every written row is
          * cached, because the next write to its key needs it.
          */
-        METAS(Family.META, MetaKey.NAMESPACE_BYTES, true, RowLog.RECORD_MAX, RowIndex.WAYS, 60),
+        METAS(Family.META, MetaKey.NAMESPACE_BYTES, true, RowLog.RECORD_MAX, "row_cache"),
         /**
          * ROWS rows. Reads are cached, and writes only for completely cached versions, because many other rows are
          * written once and read in long scans, if at all.
          */
-        ELEMENTS(Family.ROWS, 8, false, 9 << 10, RowIndex.WAYS_TO_KEEP_ALL, 44),
+        ELEMENTS(Family.ROWS, 8, false, 9 << 10, "element_cache"),
         /** Index nodes, which are the only SCORES rows that are read by key. */
-        NODES(Family.SCORES, 8, true, RowLog.RECORD_MAX, RowIndex.WAYS, 96) {
+        NODES(Family.SCORES, 8, true, RowLog.RECORD_MAX, "index_cache") {
             @Override
             boolean holds(byte[] key) {
                 return ScoreKeys.isIndexNode(key);
@@ -97,18 +81,19 @@ public final class RowCache implements CommitListener {
 
         private final boolean keepsWritten;
         private final int recordMax;
-        private final int ways;
+        private final String statsName;
 
-        /** The bytes of the cache's share per index slot, when the index is at its largest. */
-        private final int bytesPerSlot;
-
-        Kind(Family family, int prefixBytes, boolean keepsWritten, int recordMax, int ways, int bytesPerSlot) {
+        Kind(Family family, int prefixBytes, boolean keepsWritten, int recordMax, String statsName) {
             this.family = family;
             this.prefixBytes = prefixBytes;
             this.keepsWritten = keepsWritten;
             this.recordMax = recordMax;
-            this.ways = ways;
-            this.bytesPerSlot = bytesPerSlot;
+            this.statsName = statsName;
+        }
+
+        /** The prefix of the INFO fields. */
+        String statsName() {
+            return statsName;
         }
 
         /** Whether rows with this key are cacheable. */
@@ -123,12 +108,10 @@ public final class RowCache implements CommitListener {
     /** A row that was read from the underlying store, with the fields that {@link #fill} takes. */
     public record Row(int hash, int namespace, byte[] key, byte @Nullable [] row) {}
 
-    private record Contents(RowLog log, RowIndex index) {}
-
     private final Kind kind;
-    private final long bytes;
-    private final CacheMemory memory;
-    private final ReentrantLock writeLock = new ReentrantLock();
+    private final CachedRows rows;
+    private final RowIndex index;
+    private final ReentrantLock writeLock;
     private final AtomicIntegerArray stamps = new AtomicIntegerArray(STAMPS);
     private final Applier applier = new Applier();
     private final LongAdder hits = new LongAdder();
@@ -140,59 +123,21 @@ public final class RowCache implements CommitListener {
     private long endedTo;
 
     private final CompleteCollections completeVersions = new CompleteCollections();
-    private volatile Contents contents;
-
-    /** Whether many rows in the last recycled segment had been read since their insertion. */
-    private boolean isReused;
-
-    /** Created when admission filtering is first needed. */
-    private @Nullable Doorkeeper doorkeeper;
-
     private int unused; // keeps the prefetching from being optimized away
-    private long live;
-    private long evicted;
 
-    /** Creates a cache of about the given size with its own memory. */
-    RowCache(Kind kind, long bytes) {
-        this(kind, bytes, new CacheMemory(bytes));
-    }
-
-    /**
-     * Creates a cache that is guaranteed about {@code bytes} of shared memory, and may use more while other caches do
-     * not need it.
-     */
-    public RowCache(Kind kind, long bytes, CacheMemory memory) {
+    RowCache(Kind kind, CachedRows rows) {
         this.kind = kind;
-        this.bytes = bytes;
-        this.memory = memory;
-        long slotsMax = (long) share() * RowLog.SEGMENT_BYTES / kind.bytesPerSlot;
-        this.contents = new Contents(newLog(), new RowIndex(memory, kind.ways, slotsMax));
-    }
-
-    private RowLog newLog() {
-        return new RowLog(memory.maxSegments(), firstSegment(0), firstSegment(1));
-    }
-
-    private ByteBuffer firstSegment(int before) {
-        return Objects.requireNonNull(memory.segment(this, before), "a cache always gets its first segments");
-    }
-
-    /** The configured size. */
-    public long capacityBytes() {
-        return bytes;
-    }
-
-    /** The number of segments that this cache is guaranteed. */
-    int share() {
-        return CacheMemory.segments(bytes);
+        this.rows = rows;
+        this.index = rows.index;
+        this.writeLock = rows.lock;
     }
 
     // ---- readers
 
     /** Returns the key's row, {@link RowChanges#DELETED} if it is known to be absent, or {@link #MISS}. */
     public byte[] find(int hash, int namespace, byte[] key) {
-        Contents now = contents;
-        RowIndex.Table table = now.index.table(hash);
+        RowLog log = rows.log();
+        RowIndex.Table table = index.table(hash);
         boolean seenAll = true;
         int learned = completeVersions.learnedCount();
         for (int slot = table.bucket(hash), end = table.bucketEnd(hash); slot < end; slot++) {
@@ -200,7 +145,7 @@ public final class RowCache implements CommitListener {
             if (position == 0) {
                 continue;
             }
-            byte[] row = now.log.read(position, hash, namespace, key);
+            byte[] row = log.read(position, kind.ordinal(), hash, namespace, key, Integer.MAX_VALUE);
             if (row == RowLog.OTHER) {
                 continue;
             }
@@ -208,13 +153,15 @@ public final class RowCache implements CommitListener {
                 seenAll = false;
                 break;
             }
-            table.setReferenced(slot, true);
+            if (!log.isRecent(position)) {
+                table.setReferenced(slot, true);
+            }
             hits.increment();
             return row;
         }
         // Checked last, so that a row that existed when the lookup began is never reported absent.
         if (seenAll
-                && now.index.isStillIn(table, hash)
+                && index.isStillIn(table, hash)
                 && completeVersions.provesAbsent(hash, key)
                 && completeVersions.learnedCount() == learned) {
             hits.increment();
@@ -235,29 +182,29 @@ public final class RowCache implements CommitListener {
      * @param count approximate number of rows in the version
      */
     public List<RowCursor.Pick> random(byte[] from, long count, int wanted, RandomGenerator random) {
-        Contents now = contents;
+        RowLog log = rows.log();
         long version = prefix(from);
-        long places = now.index.places();
+        long places = index.places();
         if (count < places / SLOTS_PER_ROW_MAX || !completeVersions.lacksNone(version)) {
             return List.of();
         }
         List<RowCursor.Pick> drawn = new ArrayList<>(wanted);
         SplittableRandom quick = new SplittableRandom(random.nextLong());
-        int together = RowIndex.WAYS_TO_KEEP_ALL / RowIndex.STRIDE;
+        int together = RowIndex.WAYS / RowIndex.STRIDE;
         int draws = (int) Math.max(wanted, wanted * places / count / together);
         long[] positions = new long[draws * together];
         for (int rounds = 0; drawn.isEmpty() && rounds < ROUNDS_MAX; rounds++) {
             for (int i = 0; i < draws; i++) {
-                now.index.positions(quick.nextLong() & places - 1, positions, i * together);
+                index.positions(quick.nextLong() & places - 1, positions, i * together);
             }
             int found = 0;
             for (long position : positions) {
                 positions[found] = position; // branch-free, because a branch here would often be mispredicted
                 found += position == 0 ? 0 : 1;
             }
-            unused = now.log.touch(positions, found);
+            unused = log.touch(positions, found);
             for (int i = 0; i < found; i++) {
-                RowCursor.Pick row = now.log.pick(positions[i], version);
+                RowCursor.Pick row = log.pick(positions[i], kind.ordinal(), version);
                 if (row != null) {
                     drawn.add(row);
                 }
@@ -268,11 +215,12 @@ public final class RowCache implements CommitListener {
 
     /** The first bytes of the key's row if it is cached, or null. Does not count as an access. */
     public byte @Nullable [] peekPrefix(int hash, int namespace, byte[] key, int maxBytes) {
-        Contents now = contents;
-        RowIndex.Table table = now.index.table(hash);
+        RowLog log = rows.log();
+        RowIndex.Table table = index.table(hash);
         for (int slot = table.bucket(hash), end = table.bucketEnd(hash); slot < end; slot++) {
             long position = table.position(slot, hash);
-            byte[] row = position == 0 ? RowLog.OTHER : now.log.read(position, hash, namespace, key, maxBytes);
+            byte[] row =
+                    position == 0 ? RowLog.OTHER : log.read(position, kind.ordinal(), hash, namespace, key, maxBytes);
             if (row != RowLog.OTHER) {
                 return row == RowLog.TORN || row == RowChanges.DELETED ? null : row;
             }
@@ -290,13 +238,13 @@ public final class RowCache implements CommitListener {
 
     /** Also prefetches the key filter, if there is one, for the hashes that are not cached. */
     public int touch(int[] hashes, int count, @Nullable KeyFilter keys) {
-        Contents now = contents;
+        RowLog log = rows.log();
         int seen = 0;
         for (int i = 0; i < count; i++) {
-            RowIndex.Table table = now.index.table(hashes[i]);
+            RowIndex.Table table = index.table(hashes[i]);
             for (int slot = table.bucket(hashes[i]), end = table.bucketEnd(hashes[i]);
                     slot < end;
-                    slot += RowIndex.WAYS) {
+                    slot += SLOTS_PER_LINE) {
                 seen += (int) table.content(slot) + (table.isReferenced(slot) ? 1 : 0);
             }
         }
@@ -304,18 +252,19 @@ public final class RowCache implements CommitListener {
         int found = 0;
         for (int i = 0; i < count; i++) {
             int foundBefore = found;
-            RowIndex.Table table = now.index.table(hashes[i]);
+            RowIndex.Table table = index.table(hashes[i]);
             for (int slot = table.bucket(hashes[i]), end = table.bucketEnd(hashes[i]); slot < end; slot++) {
                 long position = table.position(slot, hashes[i]);
-                if (position != 0 && found < count) { // two records with one hash are rare
+                if (position != 0) {
                     positions[found++] = position;
+                    break; // two records with one hash are rare
                 }
             }
             if (keys != null && found == foundBefore) {
                 seen += keys.touch(hashes[i]);
             }
         }
-        return seen + now.log.touch(positions, found);
+        return seen + log.touch(positions, found);
     }
 
     /** The key's stamp, which must be read before the underlying store is read for {@link #fill}. */
@@ -325,14 +274,15 @@ public final class RowCache implements CommitListener {
 
     /**
      * Caches a row that was read from the underlying store, unless the key may have been written since the stamp was
-     * read or another thread holds the lock.
+     * read.
      */
     public void fill(int hash, int namespace, byte[] key, byte @Nullable [] row, int stamp) {
-        if (!kind.holds(key) || RowLog.recordBytes(key, row) > kind.recordMax || !writeLock.tryLock()) {
+        if (!kind.holds(key) || RowLog.recordBytes(key, row) > kind.recordMax) {
             return;
         }
+        writeLock.lock();
         try {
-            if (stamp(hash) == stamp && locate(hash, namespace, key) < 0 && admits(hash)) {
+            if (stamp(hash) == stamp && locate(hash, namespace, key) < 0) {
                 insert(hash, namespace, key, row, false);
             }
         } finally {
@@ -349,14 +299,11 @@ public final class RowCache implements CommitListener {
             fill(hash, namespace, key, head, stamp);
             return;
         }
-        if (!writeLock.tryLock()) {
-            return;
-        }
+        writeLock.lock();
         try {
             boolean isCached = locate(hash, namespace, key) >= 0;
             if (stamp(hash) == stamp
-                    && (!isCached || Arrays.equals(head, peekPrefix(hash, namespace, key, head.length + 1)))
-                    && admits(hash)) {
+                    && (!isCached || Arrays.equals(head, peekPrefix(hash, namespace, key, head.length + 1)))) {
                 insert(hash, namespace, key, row, isCached);
             }
         } finally {
@@ -379,10 +326,12 @@ public final class RowCache implements CommitListener {
                 int size = RowLog.recordBytes(row.key, row.row);
                 if (size > kind.recordMax) {
                     completeVersions.lacks(row.hash, row.key);
-                } else if (!contents.log.hasSpace(size) && contents.log.segments() >= share()) {
+                } else if (!this.rows.hasRoom(size)) {
                     return false;
-                } else if (row.row != null && locate(row.hash, row.namespace, row.key) < 0) {
-                    insert(row.hash, row.namespace, row.key, row.row, false);
+                } else if (row.row != null
+                        && locate(row.hash, row.namespace, row.key) < 0
+                        && !insert(row.hash, row.namespace, row.key, row.row, false)) {
+                    return false;
                 }
             }
             return true;
@@ -414,19 +363,6 @@ public final class RowCache implements CommitListener {
         } finally {
             writeLock.unlock();
         }
-    }
-
-    /** Whether a row that was only read may evict another row that is likely to be requested again. */
-    private boolean admits(int hash) {
-        if (!isReused) {
-            return true;
-        }
-        Doorkeeper keeper = doorkeeper;
-        if (keeper == null) {
-            keeper = new Doorkeeper(bytes);
-            doorkeeper = keeper;
-        }
-        return keeper.admits(hash, contents.index.used());
     }
 
     // ---- the writer
@@ -469,13 +405,13 @@ public final class RowCache implements CommitListener {
             }
             advance(hash);
             if ((slot >= 0 || kind.keepsWritten || completeVersions.has(key))
-                    && RowLog.recordBytes(key, row) <= kind.recordMax) {
-                insert(hash, namespace, key, row, slot >= 0);
+                    && RowLog.recordBytes(key, row) <= kind.recordMax
+                    && insert(hash, namespace, key, row, slot >= 0)) {
                 return;
             }
             completeVersions.lacks(hash, key);
             if (slot >= 0) {
-                drop(contents.index.table(hash), slot);
+                forget(hash, namespace, key);
             }
         }
 
@@ -490,7 +426,7 @@ public final class RowCache implements CommitListener {
             } else if (replaced(hash, slot, key, null) && completeVersions.provesAbsent(hash, key)) {
                 // The complete version already proves the absence, and a tombstone record would hinder random().
                 advance(hash);
-                drop(contents.index.table(hash), slot);
+                rows.drop(index.table(hash), slot);
             }
         }
     }
@@ -504,204 +440,53 @@ public final class RowCache implements CommitListener {
         stamps.lazySet(at, stamps.get(at) + 1);
     }
 
+    /** Removes an outdated record, unless the sweep that made no room for the new one has evicted it. */
+    private void forget(int hash, int namespace, byte[] key) {
+        int slot = locate(hash, namespace, key);
+        if (slot >= 0) {
+            rows.drop(index.table(hash), slot);
+        }
+    }
+
     private boolean replaced(int hash, int slot, byte[] key, byte @Nullable [] row) {
-        Contents now = contents;
-        return now.log.replace(now.index.table(hash).position(slot), key, row);
+        RowLog log = rows.log();
+        return log.replace(index.table(hash).position(slot), key, row);
     }
 
-    /** The key's slot in its index table, or -1. The caller holds the lock. */
     private int locate(int hash, int namespace, byte[] key) {
-        Contents now = contents;
-        RowIndex.Table table = now.index.table(hash);
-        for (int slot = table.bucket(hash), end = table.bucketEnd(hash); slot < end; slot++) {
-            long position = table.position(slot, hash);
-            if (position != 0 && now.log.holds(position, hash, namespace, key)) {
-                return slot;
-            }
-        }
-        return -1;
+        return rows.locate(kind, hash, namespace, key);
     }
 
-    /**
-     * @param replaces whether the key has a record; its slot is then replaced atomically, so that no reader misses both
-     */
-    private void insert(int hash, int namespace, byte[] key, byte @Nullable [] row, boolean replaces) {
-        int size = RowLog.recordBytes(key, row);
-        reserve(size);
-        Contents now = contents;
-        int slot = replaces ? locate(hash, namespace, key) : -1; // reserve() may have evicted it
-        RowIndex.Table table = now.index.table(hash);
-        if (slot < 0) {
-            if (!ended.isEmpty() && now.index.needsSplit(hash)) {
-                purge(table);
-            }
-            table = now.index.tableForInsert(hash);
-            slot = victim(table, hash);
-            if (table.position(slot) != 0) {
-                evict(table, slot);
-            }
-        } else {
-            live -= now.log.size(table.position(slot));
-        }
-        table.set(slot, hash, now.log.append(hash, namespace, key, row));
-        live += size;
-    }
-
-    /**
-     * Frees a table's slots that hold rows of dropped namespaces or versions, if a sample shows that there are many.
-     * Otherwise the index would grow with these rows, and {@link #random} would get slower.
-     */
-    private void purge(RowIndex.Table table) {
-        int rows = 0;
-        int purged = 0;
-        for (int slot = 0; slot < RowIndex.SLOTS && (rows < PURGE_SAMPLE || purged >= rows / PURGE_SHARE); slot++) {
-            long position = table.position(slot);
-            if (position != 0) {
-                rows++;
-                if (hasEnded(position)) {
-                    drop(table, slot);
-                    purged++;
-                }
-            }
-        }
-    }
-
-    /** Chooses the slot for a new row. In a full bucket it prefers a row of a dropped namespace or version. */
-    private int victim(RowIndex.Table table, int hash) {
-        int victim = table.victim(hash);
-        if (!ended.isEmpty() && table.position(victim) != 0) {
-            for (int slot = table.bucket(hash), end = table.bucketEnd(hash); slot < end; slot++) {
-                if (hasEnded(table.position(slot))) {
-                    return slot;
-                }
-            }
-        }
-        return victim;
-    }
-
-    /** Evicts a row that may be read again. */
-    private void evict(RowIndex.Table table, int slot) {
-        long position = table.position(slot);
-        int hash = contents.log.hash(position);
-        if (completeVersions.any() && !contents.log.isAbsent(position) && !hasEnded(position)) {
-            completeVersions.lacks(hash, contents.log.key(position));
-        }
-        advance(hash);
-        drop(table, slot);
-        evicted++;
-    }
-
-    private void drop(RowIndex.Table table, int slot) {
-        live -= contents.log.size(table.position(slot));
-        table.free(slot);
+    private boolean insert(int hash, int namespace, byte[] key, byte @Nullable [] row, boolean replaces) {
+        return rows.insert(kind, hash, namespace, key, row, replaces);
     }
 
     // ---- eviction
 
-    private void reserve(int size) {
-        RowLog log = contents.log;
-        if (log.hasSpace(size)) {
-            return;
+    /** Called before a record of this kind is evicted. */
+    void evicting(RowLog log, long position) {
+        int hash = log.hash(position);
+        if (completeVersions.any() && !log.isAbsent(position) && !hasEnded(log, position)) {
+            completeVersions.lacks(hash, log.key(position));
         }
-        if (log.isExhausted()) {
-            completeVersions.abandon();
-            for (int stamp = 0; stamp < STAMPS; stamp++) {
-                advance(stamp);
-            }
-            memory.recycle(log.releaseAll());
-            contents.index.clear();
-            contents = new Contents(newLog(), contents.index);
-            live = 0;
-            ended.clear();
-            endedTo = 0;
-            return;
-        }
-        log.nextSegment();
-        ByteBuffer next = memory.segment(this, log.segments());
-        log.add(next == null ? emptyOldest(true) : next);
-        if (!log.hasSpace(size)) {
-            throw new IllegalStateException("no space after recycling a segment");
-        }
+        advance(hash);
     }
 
-    /** Releases a segment to another cache, if this one has more than its share and its lock is free. */
-    @Nullable
-    ByteBuffer releaseSpareSegment() {
-        if (!writeLock.tryLock()) {
-            return null;
-        }
-        try {
-            return contents.log.segments() > share() ? emptyOldest(false) : null;
-        } finally {
-            writeLock.unlock();
-        }
-    }
-
-    /**
-     * Empties and returns the oldest segment. Surviving rows are copied to the newest segment, which starts empty and
-     * is left with space for the largest record.
-     */
-    private ByteBuffer emptyOldest(boolean keeps) {
-        RowLog log = contents.log;
-        boolean wasteful = live < (long) log.segments() * RowLog.SEGMENT_BYTES * 7 / 10;
-        int kept = 0;
-        int rows = 0;
-        int read = 0;
-        int size;
-        touchOldestSlots();
-        for (long position = log.oldest(); position < log.oldestEnd(); position += size) {
-            size = log.size(position);
-            int hash = log.hash(position);
-            RowIndex.Table table = contents.index.table(hash);
-            int slot = slotOf(table, hash, position);
-            if (slot < 0) {
-                continue;
-            }
-            if (hasEnded(position)) {
-                drop(table, slot);
-                continue;
-            }
-            rows++;
-            read += table.isReferenced(slot) ? 1 : 0;
-            int limit = wasteful
-                    ? RowLog.SEGMENT_BYTES - RowLog.RECORD_MAX
-                    : table.isReferenced(slot) ? RowLog.SEGMENT_BYTES / 2 : 0;
-            if (keeps && kept + size <= limit) {
-                table.set(slot, hash, log.copy(position));
-                table.setReferenced(slot, false);
-                kept += size;
-            } else {
-                evict(table, slot);
-            }
-        }
-        isReused = read > rows / REUSED_SHARE;
-        ByteBuffer segment = log.releaseOldest();
+    /** Called when no record lies before a position any more. */
+    void swept(long oldest) {
         if (!ended.isEmpty()) {
-            long oldest = log.oldest();
             ended.values().removeIf(head -> head <= oldest);
         }
-        return segment;
     }
 
-    /** Prefetches the index slots of the oldest segment's records, so that the cache misses overlap. */
-    private void touchOldestSlots() {
-        RowLog log = contents.log;
-        int seen = 0;
-        for (long position = log.oldest(); position < log.oldestEnd(); position += log.size(position)) {
-            int hash = log.hash(position);
-            RowIndex.Table table = contents.index.table(hash);
-            seen += (int) table.content(table.bucket(hash)) + (table.isReferenced(table.bucket(hash)) ? 1 : 0);
+    /** Called before all records are removed. */
+    void clearing() {
+        completeVersions.abandon();
+        for (int stamp = 0; stamp < STAMPS; stamp++) {
+            advance(stamp);
         }
-        unused += seen;
-    }
-
-    private static int slotOf(RowIndex.Table table, int hash, long position) {
-        for (int slot = table.bucket(hash), end = table.bucketEnd(hash); slot < end; slot++) {
-            if (table.position(slot, hash) == position) {
-                return slot;
-            }
-        }
-        return -1;
+        ended.clear();
+        endedTo = 0;
     }
 
     // ---- dropped ranges
@@ -716,20 +501,19 @@ public final class RowCache implements CommitListener {
             if (ended.size() == ENDED_MAX) {
                 ended.clear(); // some dropped rows then stay cached a little longer
             }
-            endedTo = contents.log.headPosition();
+            endedTo = rows.log().headPosition();
             ended.put(prefix(range.from()), endedTo);
         } finally {
             writeLock.unlock();
         }
     }
 
-    private boolean hasEnded(long position) {
+    /** Whether a record of this kind belongs to a dropped namespace or version. */
+    boolean hasEnded(RowLog log, long position) {
         if (position >= endedTo || ended.isEmpty()) {
             return false;
         }
-        long prefix = kind == Kind.METAS
-                ? contents.log.namespace(position) & 0xFFFFFFFFL
-                : prefix(contents.log.key(position));
+        long prefix = kind == Kind.METAS ? log.namespace(position) & 0xFFFFFFFFL : prefix(log.key(position));
         Long head = ended.get(prefix);
         return head != null && position < head;
     }
@@ -745,19 +529,10 @@ public final class RowCache implements CommitListener {
 
     // ---- statistics
 
-    public void stats(String name, Map<String, Long> stats) {
+    void stats(Map<String, Long> stats) {
+        String name = kind.statsName;
         stats.put(name + "_hits", hits.sum());
         stats.put(name + "_misses", misses.sum());
-        writeLock.lock();
-        try {
-            stats.put(name + "_rows", contents.index.used());
-            stats.put(name + "_live_bytes", live);
-            stats.put(name + "_bytes", (long) contents.log.segments() * RowLog.SEGMENT_BYTES + contents.index.bytes());
-            stats.put(name + "_evictions", evicted);
-        } finally {
-            writeLock.unlock();
-        }
-        stats.put(name + "_capacity_bytes", bytes);
         stats.put(name + "_whole_versions", completeVersions.size());
     }
 }

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.LongConsumer;
 
 /**
  * The hash index of the row cache, using extendible hashing. It consists of equally sized off-heap tables, which the
@@ -15,7 +16,7 @@ import java.util.Set;
  * them to a new table, so the index grows in small steps.
  *
  * <pre>
- *   table  = buckets of eight or sixteen slots
+ *   table  = buckets of sixteen slots
  *   slot   = high bits of the hash(20), position / 8 (44); 0 = empty
  * </pre>
  *
@@ -28,14 +29,11 @@ import java.util.Set;
  * <p><i>Thread-safe.</i>
  */
 final class RowIndex {
-    /** The slots per bucket where eviction is normal: one CPU cache line. */
-    static final int WAYS = 8;
-
     /**
-     * The slots per bucket where no row should be evicted while memory is free. With two rows on average, about one
-     * bucket in a billion is full.
+     * The slots per bucket: two CPU cache lines. No row should be evicted while memory is free, and with two rows on
+     * average, about one bucket in a billion is full.
      */
-    static final int WAYS_TO_KEEP_ALL = 16;
+    static final int WAYS = 16;
 
     /** The number of positions that a slot can represent. */
     static final long POSITIONS = 1L << 47;
@@ -72,12 +70,12 @@ final class RowIndex {
 
         /** The first slot of a hash's bucket. */
         int bucket(int hash) {
-            return hash * ways & (SLOTS - 1);
+            return hash * WAYS & (SLOTS - 1);
         }
 
         /** The slot after the last slot of a hash's bucket. */
         int bucketEnd(int hash) {
-            return bucket(hash) + ways;
+            return bucket(hash) + WAYS;
         }
 
         /** The position in a slot if the slot may belong to the hash, otherwise 0. */
@@ -133,35 +131,34 @@ final class RowIndex {
         }
 
         /**
-         * An empty slot of the bucket or, failing that, its approximately least recently read slot, which the caller
-         * must free.
+         * An empty slot of the bucket or, failing that, the one that a sweep would evict first, which the caller must
+         * free.
          */
         int victim(int hash) {
             int first = bucket(hash);
-            for (int slot = first; slot < first + ways; slot++) {
+            int victim = first;
+            long lowest = Long.MAX_VALUE;
+            for (int slot = first; slot < first + WAYS; slot++) {
                 if (content(slot) == 0) {
                     return slot;
                 }
-            }
-            int start = usedHere & (ways - 1);
-            for (int i = 0; i < ways; i++) {
-                int slot = first + ((start + i) & (ways - 1));
-                if (referenced[slot] == 0) {
-                    return slot;
+                long rank = position(slot) + (isReferenced(slot) ? POSITIONS : 0);
+                if (rank < lowest) {
+                    lowest = rank;
+                    victim = slot;
                 }
-                referenced[slot] = 0;
             }
-            return first + start;
+            return victim;
         }
 
         private boolean isFull(int hash) {
             return usedHere > SLOTS / 8 * SPLIT_EIGHTHS
-                    || usedHere > SLOTS / ways * ROWS_IF_BUCKET_IS_FULL && isBucketFull(hash);
+                    || usedHere > SLOTS / WAYS * ROWS_IF_BUCKET_IS_FULL && isBucketFull(hash);
         }
 
         private boolean isBucketFull(int hash) {
             int first = bucket(hash);
-            for (int slot = first; slot < first + ways; slot++) {
+            for (int slot = first; slot < first + WAYS; slot++) {
                 if (content(slot) == 0) {
                     return false;
                 }
@@ -201,7 +198,7 @@ final class RowIndex {
     }
 
     private final CacheMemory memory;
-    private final int ways;
+
     private final int bitsMax;
 
     /** The directory that maps hash prefixes to tables. It uses as many bits as the longest prefix of any table. */
@@ -210,15 +207,15 @@ final class RowIndex {
     private long used; // writer only
 
     /** Creates an index with one table, which can grow to {@code slotsMax} slots. */
-    RowIndex(CacheMemory memory, int ways, long slotsMax) {
+    RowIndex(CacheMemory memory, long slotsMax) {
         this.memory = memory;
-        this.ways = ways;
+
         int bits = 0;
         while (bits < TAG_BITS && (long) SLOTS << (bits + 1) <= slotsMax) {
             bits++;
         }
         bitsMax = bits;
-        ByteBuffer first = Objects.requireNonNull(memory.table(true), "an index always gets its first table");
+        ByteBuffer first = Objects.requireNonNull(memory.table(), "an index always gets its first table");
         tables = new Table[] {new Table(first, 0)};
     }
 
@@ -251,7 +248,7 @@ final class RowIndex {
     Table tableForInsert(int hash) {
         Table table = table(hash);
         if (needsSplit(hash)) {
-            ByteBuffer more = memory.table(false);
+            ByteBuffer more = memory.table();
             if (more != null) {
                 split(table, hash, more);
                 return table(hash);
@@ -279,6 +276,19 @@ final class RowIndex {
         table.removeUpperHalf();
     }
 
+    /** Passes on the positions of the slots whose reference bit is set. */
+    void forEachReferenced(LongConsumer positions) {
+        for (Table table : distinct()) {
+            for (int slot = 0; slot < SLOTS; slot++) {
+                long position = table.isReferenced(slot) ? table.position(slot) : 0;
+                if (position != 0) {
+                    VarHandle.acquireFence(); // the record was written before the slot
+                    positions.accept(position);
+                }
+            }
+        }
+    }
+
     /** Removes all entries. Writer only. */
     void clear() {
         distinct().forEach(Table::clear);
@@ -304,8 +314,8 @@ final class RowIndex {
         Table[] now = tables;
         int at = (int) (place / SLOTS);
         boolean isRepeated = at > 0 && now[at - 1] == now[at]; // a table must be sampled only once
-        int first = ((int) (place % SLOTS) & -ways) + ((int) place & STRIDE - 1);
-        for (int i = 0; i < ways / STRIDE; i++) {
+        int first = ((int) (place % SLOTS) & -WAYS) + ((int) place & STRIDE - 1);
+        for (int i = 0; i < WAYS / STRIDE; i++) {
             into[from + i] = isRepeated ? 0 : now[at].position(first + i * STRIDE);
         }
     }

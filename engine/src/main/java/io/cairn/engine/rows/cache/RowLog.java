@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * nothing.
  *
  * <pre>
- *   record (8-byte aligned)  version(4) hash(4) namespace(4) key length(4) row length(4, -1 = known to be absent)
- *                            record size(4) key row
+ *   record (8-byte aligned)  version(4) hash(4) namespace(4) kind(1) key length(3)
+ *                            row length(4, -1 = known to be absent) record size(4) key row
  * </pre>
  *
  * <p>Positions only increase, and a record is in segment {@code position / SEGMENT_BYTES} modulo the ring size. One
@@ -50,6 +50,11 @@ final class RowLog {
     private static final int SIZE_AT = 20;
     private static final int HEADER_BYTES = 24;
     private static final int NO_ROW = -1;
+    private static final int KIND_SHIFT = 24;
+    private static final int KEY_LENGTH_MASK = (1 << KIND_SHIFT) - 1;
+
+    /** The newest segments, up to this many and an eighth of the log, hold records that count as just inserted. */
+    private static final int RECENT_SEGMENTS_MAX = 8;
 
     /** The size of a CPU cache line. */
     private static final int LINE_BYTES = 64;
@@ -71,6 +76,7 @@ final class RowLog {
     private long tailSegment;
 
     private volatile long tail;
+    private volatile long recentFrom;
 
     /** Creates a log that starts with two segments and can grow to {@code maxSegments}. */
     RowLog(int maxSegments, ByteBuffer first, ByteBuffer second) {
@@ -86,6 +92,11 @@ final class RowLog {
         return (HEADER_BYTES + key.length + (row == null ? 0 : row.length) + 7) & ~7;
     }
 
+    /** Whether a record was appended so recently that reading it does not show that it is hot. */
+    boolean isRecent(long position) {
+        return position >= recentFrom;
+    }
+
     /** The current number of segments. */
     int segments() {
         return count;
@@ -94,15 +105,10 @@ final class RowLog {
     // ---- readers
 
     /**
-     * Returns the row at a position, or {@link RowChanges#DELETED} if it is known to be absent. Returns {@link #OTHER}
-     * or {@link #TORN} if the record belongs to another key or changed during the read.
+     * Returns up to {@code maxBytes} of the row at a position, or {@link RowChanges#DELETED} if it is known to be absent.
+     * Returns {@link #OTHER} or {@link #TORN} if the record belongs to another key or changed during the read.
      */
-    byte[] read(long position, int hash, int namespace, byte[] key) {
-        return read(position, hash, namespace, key, Integer.MAX_VALUE);
-    }
-
-    /** Like the other overload, but returns at most {@code maxBytes} bytes of the row. */
-    byte[] read(long position, int hash, int namespace, byte[] key, int maxBytes) {
+    byte[] read(long position, int kind, int hash, int namespace, byte[] key, int maxBytes) {
         ByteBuffer segment = segmentOrNull(position);
         if (segment == null) {
             return TORN;
@@ -112,7 +118,7 @@ final class RowLog {
         if ((version & 1) != 0) {
             return TORN;
         }
-        if (!isFor(segment, at, hash, namespace, key)) {
+        if (!isFor(segment, at, kind, hash, namespace, key)) {
             return isTorn(segment, at, version, position) ? TORN : OTHER;
         }
         int length = (int) INT.get(segment, at + ROW_LENGTH_AT);
@@ -132,14 +138,14 @@ final class RowLog {
      * Returns the row at a position if it belongs to a collection version; null if it does not or changed during the
      * read.
      */
-    RowCursor.@Nullable Pick pick(long position, long version) {
+    RowCursor.@Nullable Pick pick(long position, int kind, long version) {
         ByteBuffer segment = segmentOrNull(position);
         if (segment == null) {
             return null;
         }
         int at = offset(position);
         int change = (int) INT.getAcquire(segment, at);
-        int keyLength = (int) INT.get(segment, at + KEY_LENGTH_AT);
+        int keyLength = (int) INT.get(segment, at + KEY_LENGTH_AT) ^ kind << KIND_SHIFT; // too long for another kind
         int length = (int) INT.get(segment, at + ROW_LENGTH_AT);
         int keyAt = at + HEADER_BYTES;
         int remaining = SEGMENT_BYTES - keyAt;
@@ -156,6 +162,26 @@ final class RowLog {
         segment.get(keyAt, key);
         segment.get(keyAt + keyLength, row);
         return isTorn(segment, at, change, position) ? null : new RowCursor.Pick(1, key, row);
+    }
+
+    /** Receives the kind and the hash of a record. */
+    @FunctionalInterface
+    interface Identity {
+        void accept(int kind, int hash);
+    }
+
+    /** Passes on the kind and the hash of the record at a position, unless it has been evicted. */
+    void identify(long position, Identity to) {
+        ByteBuffer segment = segmentOrNull(position);
+        if (segment != null) {
+            int at = offset(position);
+            int version = (int) INT.getAcquire(segment, at);
+            int kind = (int) INT.get(segment, at + KEY_LENGTH_AT) >>> KIND_SHIFT;
+            int hash = (int) INT.get(segment, at + HASH_AT);
+            if (!isTorn(segment, at, version, position)) {
+                to.accept(kind, hash);
+            }
+        }
     }
 
     /** Prefetches the first two cache lines of each record. The records may already be evicted. */
@@ -180,10 +206,10 @@ final class RowLog {
         return (int) INT.getOpaque(segment, at) != version || position < tail;
     }
 
-    private static boolean isFor(ByteBuffer segment, int at, int hash, int namespace, byte[] key) {
+    private static boolean isFor(ByteBuffer segment, int at, int kind, int hash, int namespace, byte[] key) {
         return (int) INT.get(segment, at + HASH_AT) == hash
                 && (int) INT.get(segment, at + NAMESPACE_AT) == namespace
-                && (int) INT.get(segment, at + KEY_LENGTH_AT) == key.length
+                && (int) INT.get(segment, at + KEY_LENGTH_AT) == (kind << KIND_SHIFT | key.length)
                 && key.length <= SEGMENT_BYTES - HEADER_BYTES - at
                 && sameKey(segment, at + HEADER_BYTES, key);
     }
@@ -206,8 +232,8 @@ final class RowLog {
     // ---- the writer
 
     /** Whether the record at a position belongs to the key. */
-    boolean holds(long position, int hash, int namespace, byte[] key) {
-        return isFor(segment(position), offset(position), hash, namespace, key);
+    boolean holds(long position, int kind, int hash, int namespace, byte[] key) {
+        return isFor(segment(position), offset(position), kind, hash, namespace, key);
     }
 
     /** Updates a row in place; returns false if it does not fit. */
@@ -242,6 +268,7 @@ final class RowLog {
         filled[slot(headSegment)] = headOffset;
         headSegment++;
         headOffset = 0;
+        recentFrom = (headSegment - Math.min(RECENT_SEGMENTS_MAX, count / 8)) * SEGMENT_BYTES;
     }
 
     /** Adds the empty segment that follows the newest one. */
@@ -256,7 +283,7 @@ final class RowLog {
     }
 
     /** Appends a record, which must fit, and returns its position. */
-    long append(int hash, int namespace, byte[] key, byte @Nullable [] row) {
+    long append(int kind, int hash, int namespace, byte[] key, byte @Nullable [] row) {
         long position = headPosition();
         ByteBuffer segment = segment(position);
         int at = headOffset;
@@ -264,7 +291,7 @@ final class RowLog {
         INT.set(segment, at, 0);
         INT.set(segment, at + HASH_AT, hash);
         INT.set(segment, at + NAMESPACE_AT, namespace);
-        INT.set(segment, at + KEY_LENGTH_AT, key.length);
+        INT.set(segment, at + KEY_LENGTH_AT, kind << KIND_SHIFT | key.length);
         INT.set(segment, at + SIZE_AT, size);
         segment.put(at + HEADER_BYTES, key);
         put(segment, at, key.length, row);
@@ -296,7 +323,7 @@ final class RowLog {
         return tailSegment * SEGMENT_BYTES + filled[slot(tailSegment)];
     }
 
-    /** Releases the oldest segment for reuse by this or another log. */
+    /** Releases the oldest segment for reuse. */
     ByteBuffer releaseOldest() {
         ByteBuffer segment = segment(tailSegment * SEGMENT_BYTES);
         SEGMENTS.setRelease(segments, slot(tailSegment), null);
@@ -326,6 +353,10 @@ final class RowLog {
         return (int) INT.get(segment(position), offset(position) + SIZE_AT);
     }
 
+    int kind(long position) {
+        return (int) INT.get(segment(position), offset(position) + KEY_LENGTH_AT) >>> KIND_SHIFT;
+    }
+
     int hash(long position) {
         return (int) INT.get(segment(position), offset(position) + HASH_AT);
     }
@@ -342,7 +373,7 @@ final class RowLog {
     byte[] key(long position) {
         ByteBuffer segment = segment(position);
         int at = offset(position);
-        byte[] key = new byte[(int) INT.get(segment, at + KEY_LENGTH_AT)];
+        byte[] key = new byte[(int) INT.get(segment, at + KEY_LENGTH_AT) & KEY_LENGTH_MASK];
         segment.get(at + HEADER_BYTES, key);
         return key;
     }

@@ -8,6 +8,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.buffer.WriteBuffer;
+import io.cairn.engine.rows.cache.HotRows;
 import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RowCache;
 import io.cairn.wal.time.Stopwatch;
@@ -15,28 +16,32 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Warms the row caches after the store is opened: first with all keys, then with the elements of each set, hash and
- * sorted set. A sequential scan costs a tenth of the equivalent point lookups, and afterwards the caches can also prove
+ * Warms the row cache with keys, with the elements of each set, hash and sorted set, or with the rows that were hot
+ * before. A sequential scan costs a tenth of the equivalent point lookups, and afterwards the caches can also prove
  * that a row is absent. It runs at full speed at first, while most requests miss the cache, and later pauses to leave
  * most of the CPU time to other threads.
  *
  * <p>Rows are added between commits, updated with any newer version from the write buffer. A scan that reports
  * success must have passed on every row, because the caches and the key filter then treat all others as absent.
  *
- * <p><i>Confined to the calling thread.</i>
+ * <p><i>Thread-safe.</i>
  */
 final class CacheWarmer {
     /** The number of rows added to the cache at a time, while commits are blocked. */
     private static final int BATCH_ROWS = 256;
+
+    /** The number of rows after which a batch ends, however few of them are wanted. */
+    private static final int SCANNED_MAX = 16 * BATCH_ROWS;
 
     private static final int COLLECTIONS_MAX = 1 << 16;
 
@@ -58,7 +63,8 @@ final class CacheWarmer {
     private final Stored store;
     private final WriteBuffer buffer;
     private final Lock writing;
-    private final Set<Long> versions = new TreeSet<>();
+    private final Set<Long> versions = new ConcurrentSkipListSet<>();
+    private int collections; // guarded by the commit lock
     private final long startNanos = Stopwatch.nanos();
 
     /** @param writing the lock that every commit holds */
@@ -69,17 +75,23 @@ final class CacheWarmer {
     }
 
     /**
-     * Fills the key cache and the key filter, and returns whether they received all keys.
+     * Fills the cache and the key filter with a range of keys, and returns whether they received all of them.
      *
      * @param withValues whether to read the value rows too; otherwise only the heads of long rows are cached
      */
-    boolean keys(RowCache cache, KeyFilter filter, boolean withValues, ToLongFunction<byte[]> versionOfElements) {
-        return fill(Family.META, new byte[0], null, withValues, rows -> {
+    boolean keys(
+            byte[] from,
+            byte @Nullable [] to,
+            RowCache cache,
+            KeyFilter filter,
+            boolean withValues,
+            ToLongFunction<byte[]> versionOfElements) {
+        return fill(Family.META, from, to, withValues, hash -> true, rows -> {
             for (RowCache.Row each : rows) {
                 filter.add(each.hash());
                 byte[] row = each.row();
                 long version = row == null || row == TOO_LONG ? -1 : versionOfElements.applyAsLong(row);
-                if (version >= 0 && versions.size() < COLLECTIONS_MAX) {
+                if (version >= 0 && collections++ < COLLECTIONS_MAX) {
                     versions.add(version);
                 }
             }
@@ -87,9 +99,14 @@ final class CacheWarmer {
         });
     }
 
+    /** Fills the cache with the hot rows of a range, and returns whether it received all of them. */
+    boolean hotRows(Family family, byte[] from, byte @Nullable [] to, HotRows hot, RowCache cache) {
+        return fill(family, from, to, family == Family.META, hot::mayContain, cache::refill);
+    }
+
     /** Fills only the key filter, and returns whether it received all keys. */
     boolean keys(KeyFilter filter) {
-        return fill(Family.META, new byte[0], null, false, rows -> {
+        return fill(Family.META, new byte[0], null, false, hash -> true, rows -> {
             rows.forEach(each -> filter.add(each.hash()));
             return !filter.isDisabled();
         });
@@ -99,7 +116,8 @@ final class CacheWarmer {
     void elements(RowCache cache) {
         for (long version : versions) {
             if (!cache.complete(
-                    version, () -> fill(Family.ROWS, start(version), start(version + 1), false, cache::refill))) {
+                    version,
+                    () -> fill(Family.ROWS, start(version), start(version + 1), false, hash -> true, cache::refill))) {
                 return;
             }
         }
@@ -111,7 +129,12 @@ final class CacheWarmer {
 
     /** Adds the rows of a range to a cache, and returns whether it accepted all of them. */
     private boolean fill(
-            Family family, byte[] from, byte @Nullable [] to, boolean withValues, Predicate<List<RowCache.Row>> cache) {
+            Family family,
+            byte[] from,
+            byte @Nullable [] to,
+            boolean withValues,
+            IntPredicate wanted,
+            Predicate<List<RowCache.Row>> cache) {
         List<RowCache.Row> rows = new ArrayList<>(BATCH_ROWS);
         for (byte[] next = from; next != null; ) {
             long flushed = buffer.flushedFrame();
@@ -120,7 +143,7 @@ final class CacheWarmer {
             try (JoinedCursor joined = new JoinedCursor(stored, () -> store.cursor(Family.VALUES, first, to))) {
                 stored.seekToFirst();
                 while (next != null) {
-                    read(family, stored, withValues ? joined : null, rows);
+                    int scanned = read(family, stored, withValues ? joined : null, wanted, rows);
                     writing.lock();
                     try {
                         rows.replaceAll(row -> newest(family, row));
@@ -135,7 +158,7 @@ final class CacheWarmer {
                     }
                     next = stored.valid() ? stored.key() : null;
                     if (Stopwatch.nanos() - startNanos > FULL_SPEED_NANOS) {
-                        LockSupport.parkNanos(this, PAUSE_NANOS * rows.size() / BATCH_ROWS);
+                        LockSupport.parkNanos(this, PAUSE_NANOS * scanned / BATCH_ROWS);
                     }
                 }
             }
@@ -143,12 +166,26 @@ final class CacheWarmer {
         return true;
     }
 
-    /** Reads the next batch of rows. {@code joined} follows the same cursor, or is null if no value rows are wanted. */
-    private void read(Family family, RowCursor rows, @Nullable JoinedCursor joined, List<RowCache.Row> into) {
-        for (into.clear(); rows.valid() && into.size() < BATCH_ROWS; rows.next()) {
+    /**
+     * Reads the next batch of rows whose hashes are wanted, and returns the number that it has scanned. {@code joined}
+     * follows the same cursor, or is null if no value rows are wanted.
+     */
+    private int read(
+            Family family,
+            RowCursor rows,
+            @Nullable JoinedCursor joined,
+            IntPredicate wanted,
+            List<RowCache.Row> into) {
+        int scanned = 0;
+        for (into.clear(); rows.valid() && into.size() < BATCH_ROWS && scanned < SCANNED_MAX; rows.next()) {
+            scanned++;
             byte[] full = rows.key();
             int namespace = family == Family.META ? MetaKey.namespace(full) : 0;
             byte[] key = family == Family.META ? MetaKey.name(full) : full;
+            int hash = RowHash.of(namespace, key);
+            if (!wanted.test(hash)) {
+                continue;
+            }
             byte[] row = rows.valueBytes() < TOO_LONG.length ? rows.value() : TOO_LONG;
             if (family == Family.META) {
                 buffer.foundInMeta(row);
@@ -158,8 +195,9 @@ final class CacheWarmer {
                 byte[] value = joined.valueRow();
                 row = value != null && SplitRow.matches(row, value) ? SplitRow.join(row, value) : row;
             }
-            into.add(new RowCache.Row(RowHash.of(namespace, key), namespace, key, row));
+            into.add(new RowCache.Row(hash, namespace, key, row));
         }
+        return scanned;
     }
 
     private RowCache.Row newest(Family family, RowCache.Row read) {

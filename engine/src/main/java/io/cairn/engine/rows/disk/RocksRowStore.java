@@ -6,6 +6,7 @@ import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.GapCursor;
 import io.cairn.engine.rows.Gaps;
+import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
@@ -23,7 +24,7 @@ import io.cairn.engine.rows.buffer.Table;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.bulk.NewFiles;
-import io.cairn.engine.rows.cache.CacheMemory;
+import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.CommitListener;
 import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RandomKeys;
@@ -38,6 +39,7 @@ import io.cairn.engine.rows.rocks.RocksDirectory;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.rows.rocks.RocksWriter;
 import io.cairn.engine.rows.rocks.SstIngester;
+import io.cairn.engine.rows.rocks.TableSizes;
 import io.cairn.wal.BootId;
 import io.cairn.wal.ThreadEnd;
 import java.nio.file.Path;
@@ -56,8 +58,6 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The on-disk row store: RocksDB behind a write buffer and caches. This class routes reads and writes through these
@@ -78,22 +78,18 @@ import org.slf4j.LoggerFactory;
  * <p><i>Thread-safe.</i>
  */
 public final class RocksRowStore implements RowStore {
-    private static final Logger LOG = LoggerFactory.getLogger(RocksRowStore.class);
 
-    /** The divisor of the row cache size that gives the share for elements of large collections. */
-    private static final int ELEMENTS_SHARE = 2;
-
-    /** The divisor that gives the share for index nodes. */
-    private static final int NODES_SHARE = 16;
-
-    /** The divisor that gives the size of the range cache, which is additional and on the heap. */
+    /** The divisor of the row cache size, or of a smaller heap, that gives the size of the range cache on the heap. */
     private static final int RANGES_SHARE = 8;
 
-    /** The divisor that gives the size of the key filter. It applies to the heap size if that is smaller. */
+    /** The divisor that gives the size of the key filter in the same way. */
     private static final int KEYS_SHARE = 16;
 
     /** Long rows reach RocksDB in a single write batch together with those of a full memtable, and must fit into it. */
     private static final long BATCH_BYTES_MAX = Integer.MAX_VALUE - (64L << 20);
+
+    /** The number of copies that RocksDB makes of a long row while it is flushed. */
+    private static final int NATIVE_COPIES = 3;
 
     private static final long MIN_RECLAIM_BYTES = 8 << 20;
 
@@ -106,7 +102,7 @@ public final class RocksRowStore implements RowStore {
     private final SstIngester files;
     private final RocksWriter writer;
     private final RocksOptions options;
-    private final CacheMemory memory;
+    private final @Nullable CachedRows cached;
     private final @Nullable RowCache metas;
     private final @Nullable RowCache elements;
     private final @Nullable RowCache nodes;
@@ -133,7 +129,8 @@ public final class RocksRowStore implements RowStore {
     private final CommitListener[] listeners;
 
     private final ReadAhead ahead;
-    private volatile @Nullable Thread refill;
+    private final TableSizes tables;
+    private final @Nullable CacheRefill refill;
 
     private RocksRowStore(RocksDatabase database, RocksWriter writer, Path directory, RocksOptions options) {
         this.database = database;
@@ -142,21 +139,19 @@ public final class RocksRowStore implements RowStore {
         this.buffer = new WriteBuffer(new Flush(), options.writeBufferBytes(), directory, files.flushedFrame());
         this.idle = new IdleCompactor(database, writer, buffer, options.writeBufferBytes());
         this.options = options;
+        this.tables = new TableSizes(directory);
         long cacheBytes = options.rowCacheBytes();
-        long elementsBytes = cacheBytes / ELEMENTS_SHARE;
-        long nodesBytes = cacheBytes / NODES_SHARE;
-        long heapBytes = Runtime.getRuntime().maxMemory();
-        this.memory = new CacheMemory(cacheBytes);
-        this.metas = cache(RowCache.Kind.METAS, cacheBytes - elementsBytes - nodesBytes);
-        this.elements = cache(RowCache.Kind.ELEMENTS, elementsBytes);
-        this.nodes = cache(RowCache.Kind.NODES, nodesBytes);
-        memory.shareAmong(
-                Stream.of(metas, elements, nodes).filter(Objects::nonNull).toList());
-        this.ranges = cacheBytes > 0 ? new RangeCache(cacheBytes / RANGES_SHARE) : null;
+        long heapShareBytes = Math.min(cacheBytes, Runtime.getRuntime().maxMemory());
+        this.cached = cacheBytes > 0 ? CachedRows.open(cacheBytes, options.pool()) : null;
+        this.metas = cached == null ? null : cached.of(RowCache.Kind.METAS);
+        this.elements = cached == null ? null : cached.of(RowCache.Kind.ELEMENTS);
+        this.nodes = cached == null ? null : cached.of(RowCache.Kind.NODES);
+        this.ranges = cacheBytes > 0 ? new RangeCache(heapShareBytes / RANGES_SHARE) : null;
         this.keys = new KeyFilter(
-                Math.min(cacheBytes, heapBytes) / KEYS_SHARE,
-                !buffer.hasRows(Family.META) && !database.hasRows(Family.META));
+                heapShareBytes / KEYS_SHARE, !buffer.hasRows(Family.META) && !database.hasRows(Family.META));
         this.keysRebuilder = new KeyFilterRebuilder(keys, writing, this::newWarmer);
+        this.refill =
+                cached == null ? null : new CacheRefill(database, directory, cached, keys, writing, this::newWarmer);
         this.listeners = Stream.of(randomKeys, keys, metas, elements, nodes, ranges)
                 .filter(Objects::nonNull)
                 .toArray(CommitListener[]::new);
@@ -179,9 +174,11 @@ public final class RocksRowStore implements RowStore {
             Thread thread = new Thread(task, "rows-flush-sync");
             thread.setDaemon(true);
             thread.start();
+            MemoryPool.Lease copies = options.pool().lease(NATIVE_COPIES * memtable.heapBytes());
             try {
                 files.flush(memtable, progress, () -> awaitSuccess(thread, task));
             } finally {
+                copies.close();
                 ThreadEnd.await(thread);
             }
             for (Family family : Family.values()) {
@@ -213,10 +210,6 @@ public final class RocksRowStore implements RowStore {
     /** Waits for the commit in progress, so that no value row reaches RocksDB while an older head is cached. */
     private void awaitListeners() {
         betweenCommits(() -> {});
-    }
-
-    private @Nullable RowCache cache(RowCache.Kind kind, long bytes) {
-        return bytes > 0 ? new RowCache(kind, bytes, memory) : null;
     }
 
     /**
@@ -465,49 +458,13 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void refillCaches(ToLongFunction<byte[]> versionOfElements) {
-        writing.lock();
-        try {
-            RowCache ofKeys = metas;
-            RowCache ofElements = elements;
-            if (ofKeys != null && ofElements != null && refill == null && !database.isClosed()) {
-                Thread thread = new Thread(() -> refill(ofKeys, ofElements, versionOfElements), "cache-refill");
-                thread.setDaemon(true);
-                thread.start();
-                refill = thread;
-            }
-        } finally {
-            writing.unlock();
+        if (refill != null) {
+            betweenCommits(() -> refill.start(versionOfElements));
         }
-    }
-
-    /** Warms the cache of each column family whose rows are all likely to fit. */
-    private void refill(RowCache ofKeys, RowCache ofElements, ToLongFunction<byte[]> versionOfElements) {
-        try {
-            CacheWarmer rows = newWarmer();
-            long spareBytes = ofKeys.capacityBytes() - database.bytes(Family.META);
-            boolean withValues = database.bytes(Family.VALUES) <= spareBytes;
-            boolean hasAllKeys = false;
-            try {
-                hasAllKeys = spareBytes >= 0 && rows.keys(ofKeys, keys, withValues, versionOfElements);
-            } finally {
-                completeKeyFilter(hasAllKeys);
-            }
-            if (database.bytes(Family.ROWS) <= ofElements.capacityBytes()) {
-                rows.elements(ofElements);
-            }
-            // Either the store was closed, or a later read of these rows will hit the same error and report it.
-        } catch (RuntimeException | Error e) {
-            LOG.debug("cache warm-up stopped; caches are filled on demand", e);
-        }
-    }
-
-    private void completeKeyFilter(boolean hasAllKeys) {
-        betweenCommits(() -> keys.complete(hasAllKeys));
     }
 
     private boolean isRefilling() {
-        Thread refilling = refill;
-        return refilling != null && refilling.isAlive();
+        return refill != null && refill.isRunning();
     }
 
     private CacheWarmer newWarmer() {
@@ -668,6 +625,10 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void reclaimDeleted(long nowMillis, LongSupplier spareBytes) {
+        tables.update(database.fileBytes());
+        if (refill != null) {
+            refill.saveIfDue(nowMillis);
+        }
         keysRebuilder.startIfOutdated(database.estimatedRows(Family.META), this::isRefilling);
         writer.adjustBlobCollection();
         idle.runOnce(nowMillis, spareBytes);
@@ -758,14 +719,13 @@ public final class RocksRowStore implements RowStore {
     public Map<String, Long> stats() {
         Map<String, Long> stats = new LinkedHashMap<>();
         database.stats(stats);
+        stats.put("filter_and_index_bytes", tables.filterAndIndexBytes());
         buffer.stats(stats);
         stats.merge("flush_written_bytes", files.writtenBytes(), Long::sum);
         stats.merge("rows_skipped", Stream.of(gaps).mapToLong(Gaps::skippedRows).sum(), Long::sum);
         ahead.stats(stats);
-        if (metas != null && elements != null && nodes != null) {
-            metas.stats("row_cache", stats);
-            elements.stats("element_cache", stats);
-            nodes.stats("index_cache", stats);
+        if (cached != null) {
+            cached.stats(stats);
         }
         if (ranges != null) {
             ranges.stats(stats);
@@ -775,15 +735,19 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void close() {
+        if (refill != null) {
+            refill.save();
+        }
         files.suspendPacing();
         buffer.close();
         ahead.close();
-        memory.close();
         betweenCommits(writer::close);
         keysRebuilder.close();
-        Thread refilling = refill;
-        if (refilling != null) {
-            ThreadEnd.await(refilling);
+        if (refill != null) {
+            refill.close();
+        }
+        if (cached != null) {
+            cached.close();
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import io.cairn.engine.rows.MemoryPool;
 import java.lang.management.ManagementFactory;
 
 /**
@@ -8,114 +9,106 @@ import java.lang.management.ManagementFactory;
  *
  * <pre>
  *   the JVM itself   128 MiB
- *   of the rest      heap 30%, row cache 30%, network and loading 20%, block cache and write buffer 20%
+ *   of the rest      heap 30%
+ *   of the rest      write buffer an eighth, up to 160 MiB; the remainder is the {@link MemoryPool}
  * </pre>
  *
- * <p>The write buffer is a quarter of the last share, up to 160 MiB. See also {@link #withLargerWriteBuffer}.
- *
  * <p>The heap size is fixed at process start, where the launcher takes it from {@link #heapLimit}. If it was sized
- * differently, the caches get what remains of the budget. Without a configured budget, they are sized in proportion to
- * the heap.
+ * differently, the pool gets what remains of the budget. Without a configured budget, it is sized in proportion to the
+ * heap.
  *
  * <p><i>Immutable.</i>
  *
  * @param bytes the total budget
  * @param heapBytes the Java heap
- * @param networkBytes off-heap network buffers
- * @param blockCacheBytes RocksDB's data blocks, indexes and filters
  * @param writeBufferBytes the off-heap memtables
- * @param rowCacheBytes the off-heap row cache
+ * @param poolBytes the block cache, the row cache, network buffers and bulk loads
  */
-public record MemoryBudget(
-        long bytes,
-        long heapBytes,
-        long networkBytes,
-        long blockCacheBytes,
-        long writeBufferBytes,
-        long rowCacheBytes) {
+public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, long poolBytes) {
     /** The least memory that a machine or container must have. */
     public static final long MIN_BYTES = 256 << 20;
 
     private static final long MIB = 1 << 20;
     private static final long PROCESS_BYTES = 128 * MIB;
-    private static final long MIN_BLOCK_CACHE_BYTES = 32 * MIB;
-    private static final long MIN_ROW_CACHE_BYTES = 8 * MIB;
-    private static final long MAX_ROW_CACHE_BYTES = 8192 * MIB;
+    private static final long MIN_BESIDE_HEAP_BYTES = 48 * MIB;
+    private static final long MIN_POOL_BYTES = 16 * MIB;
     private static final long MAX_WRITE_BUFFER_BYTES = 160 * MIB;
     private static final int HEAP_PERCENT = 30;
-    private static final int DIRECT_PERCENT = 50;
+
+    /** Up to this size, the block cache takes half of the pool. It holds the filters and indexes of 60 million keys. */
+    private static final long SMALL_BLOCK_CACHE_BYTES = 112 * MIB;
 
     /**
      * Computes the budget of this process.
      *
-     * @param configured the total budget, or 0 for three quarters of the memory of the machine or container
+     * @param configured the total budget, or 0 for the default
      * @throws IllegalArgumentException if the budget exceeds the available memory or leaves too little beside the heap
      */
     public static MemoryBudget of(long configured) {
-        return of(
-                configured,
-                MachineMemory.read().limitBytes(),
-                Runtime.getRuntime().maxMemory(),
-                maxDirectBytes());
+        return of(configured, MachineMemory.read(), Runtime.getRuntime().maxMemory());
     }
 
-    /** The default budget for an amount of available memory. The rest is left to the page cache. */
+    /** The default budget for an amount of available memory. In a container, the pool gets half of the rest too. */
     public static long defaultBytes(long availableBytes) {
         return availableBytes / 4 * 3;
     }
 
     /** The heap that a JVM with this budget is started with. */
     public static long heapLimit(long budgetBytes) {
-        return divisibleBytes(budgetBytes) / 100 * HEAP_PERCENT;
+        return (Math.max(MIN_BYTES, budgetBytes) - PROCESS_BYTES) / 100 * HEAP_PERCENT;
     }
 
-    /** The limit on direct memory that a JVM with this budget is started with. It includes the write buffer. */
+    /** The limit on direct memory that a JVM with this budget is started with. It lets the row cache fill the pool. */
     public static long directLimit(long budgetBytes) {
-        long bytes = divisibleBytes(budgetBytes);
-        return bytes / 100 * DIRECT_PERCENT + Math.min(MAX_WRITE_BUFFER_BYTES, bytes / 20);
+        return Math.max(MIN_BYTES, budgetBytes) / 4 * 5;
     }
 
-    private static long divisibleBytes(long budgetBytes) {
-        return Math.max(MIN_BYTES, budgetBytes) - PROCESS_BYTES;
-    }
-
-    static MemoryBudget of(long configured, long machineBytes, long heapBytes, long maxDirectBytes) {
-        if (configured > machineBytes) {
+    static MemoryBudget of(long configured, MachineMemory machine, long heapBytes) {
+        if (configured > machine.limitBytes()) {
             throw new IllegalArgumentException(
                     "memory-budget is " + (configured >> 20) + " MB, but the machine or its container has "
-                            + (machineBytes >> 20) + " MB: lower it, or give the container more");
+                            + (machine.limitBytes() >> 20) + " MB: lower it, or give the container more");
         }
-        long ofHeap = PROCESS_BYTES + heapBytes / HEAP_PERCENT * 100;
-        long bytes = configured == 0 ? Math.min(defaultBytes(machineBytes), ofHeap) : configured;
-        long besideHeap = bytes - PROCESS_BYTES - heapBytes;
-        long minBytes = PROCESS_BYTES + heapBytes + MIN_BLOCK_CACHE_BYTES + 2 * MIN_ROW_CACHE_BYTES;
+        long minBytes = PROCESS_BYTES + heapBytes + MIN_BESIDE_HEAP_BYTES;
         if (configured != 0 && configured < minBytes) {
             throw new IllegalArgumentException("memory-budget is " + (configured >> 20) + " MB; with a heap of "
                     + (heapBytes >> 20) + " MB it must be " + ((minBytes + MIB - 1) >> 20)
                     + " MB at least: raise it, or start with bin/cairn-server and without -Xmx,"
                     + " which fits the heap to it");
         }
-        long buffers = Math.min(maxDirectBytes, besideHeap / (100 - HEAP_PERCENT) * DIRECT_PERCENT);
-        long direct = Math.max(2 * MIN_ROW_CACHE_BYTES, buffers);
-        long rows = Math.min(MAX_ROW_CACHE_BYTES, rowCacheShare(direct));
-        long rest = Math.max(MIN_BLOCK_CACHE_BYTES, besideHeap - direct);
-        long memtables = Math.min(MAX_WRITE_BUFFER_BYTES, rest / 4);
-        return new MemoryBudget(bytes, heapBytes, direct - rows, rest - memtables, memtables, rows);
+        long bytes = configured == 0 ? defaultBytes(machine, heapBytes) : configured;
+        long besideHeap = Math.max(MIN_BESIDE_HEAP_BYTES, bytes - PROCESS_BYTES - heapBytes);
+        long memtables = Math.min(Math.min(MAX_WRITE_BUFFER_BYTES, besideHeap / 8), heapBytes / 16 * 5);
+        return new MemoryBudget(bytes, heapBytes, memtables, besideHeap - memtables);
     }
 
-    /**
-     * Moves up to an eighth of the row cache to a write buffer that is below its maximum, because small memtables cause
-     * many flushes and compactions. It must not be used if either size is configured.
-     */
-    public MemoryBudget withLargerWriteBuffer() {
-        return withLargerWriteBuffer(maxMemtableBytes());
+    /** A container has no other processes to leave memory to, and direct reads make no use of the page cache. */
+    private static long defaultBytes(MachineMemory machine, long heapBytes) {
+        long bytes = Math.min(defaultBytes(machine.limitBytes()), PROCESS_BYTES + heapBytes / HEAP_PERCENT * 100);
+        return machine.limitBytes() < machine.totalBytes() ? bytes + bytes / 6 : bytes;
     }
 
-    MemoryBudget withLargerWriteBuffer(long maxMemtableBytes) {
-        long usable = Math.min(MAX_WRITE_BUFFER_BYTES, maxMemtableBytes / 2 * 5);
-        long moved = Math.max(0, Math.min(usable - writeBufferBytes, rowCacheBytes / 8));
+    /** Returns the budget with memtables of a configured size. The pool gets or loses the difference. */
+    public MemoryBudget withMemtableBytes(long memtableBytes) {
+        long memtables = Math.min(memtableBytes, maxMemtableBytes()) / 2 * 5;
         return new MemoryBudget(
-                bytes, heapBytes, networkBytes, blockCacheBytes, writeBufferBytes + moved, rowCacheBytes - moved);
+                bytes, heapBytes, memtables, Math.max(MIN_POOL_BYTES, poolBytes + writeBufferBytes - memtables));
+    }
+
+    /** Returns the budget with a pool that is no larger than the given size, unless that is too small to work. */
+    public MemoryBudget withPoolOfAtMost(long maxBytes) {
+        return new MemoryBudget(
+                bytes, heapBytes, writeBufferBytes, Math.max(MIN_POOL_BYTES, Math.min(poolBytes, maxBytes)));
+    }
+
+    /** The size of the block cache. It cannot grow while a store is open, so it leaves room for growing filters. */
+    public long blockCacheBytes() {
+        return Math.max(poolBytes / 4, Math.min(poolBytes / 2, SMALL_BLOCK_CACHE_BYTES));
+    }
+
+    /** The size of the block cache for a store whose filters and indexes need all they can get. */
+    long maxBlockCacheBytes() {
+        return poolBytes / 3 * 2;
     }
 
     /** The largest in-memory dataset that leaves this JVM enough heap for requests, replies and garbage. */
@@ -135,10 +128,10 @@ public record MemoryBudget(
     }
 
     /**
-     * The row caches' share of direct memory. The rest is needed for loading and for a store that replaces the current
+     * The row cache's share of direct memory. The rest is needed for loading and for a store that replaces the current
      * one.
      */
-    static long rowCacheShare(long directBytes) {
+    static long maxRowCacheBytes(long directBytes) {
         return directBytes / 5 * 3;
     }
 

@@ -46,7 +46,9 @@ public final class RocksCheckpoint implements RowView {
         }
         try {
             return new RocksCheckpoint(
-                    RocksDatabase.open(directory, options, RocksTuning.Purpose.CHECKPOINT), directory, true);
+                    RocksDatabase.open(directory, options.openingFilesOnUse(), RocksTuning.Purpose.CHECKPOINT),
+                    directory,
+                    true);
         } catch (StorageException e) {
             remove(directory);
             throw e;

@@ -18,7 +18,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
@@ -87,7 +89,8 @@ public final class RocksDatabase {
 
     /** Opens the live database in a directory. */
     static RocksDatabase open(Path directory, RocksOptions options) {
-        return open(directory, options, RocksTuning.Purpose.LIVE);
+        long neededBytes = TableSizes.neededCacheBytes(directory, options.blockCacheBytes());
+        return open(directory, options.forBlockCache(neededBytes), RocksTuning.Purpose.LIVE);
     }
 
     /** Opens the live database or a checkpoint, and decides whether its reads use direct I/O. */
@@ -123,7 +126,7 @@ public final class RocksDatabase {
         RocksDatabase database = new RocksDatabase(readOnly ? "checkpoint" : "row store", db, tuning, handles);
         try {
             requireIds(directory, handles);
-            requireBlobs(directory, db);
+            requireFiles(directory, db);
         } catch (StorageException e) {
             database.close();
             throw e;
@@ -160,12 +163,12 @@ public final class RocksDatabase {
         }
     }
 
-    /** Checks that all blob files exist. RocksDB itself notices a missing one only when it reads from it. */
-    private static void requireBlobs(Path directory, RocksDB db) {
+    /** Checks that all SST and blob files exist. RocksDB itself may notice a missing one only when it reads from it. */
+    private static void requireFiles(Path directory, RocksDB db) {
         try {
             for (String file : db.getLiveFiles(false).files) {
                 String name = file.substring(file.lastIndexOf('/') + 1);
-                if (name.endsWith(".blob") && !Files.exists(directory.resolve(name))) {
+                if ((name.endsWith(".sst") || name.endsWith(".blob")) && !Files.exists(directory.resolve(name))) {
                     throw new CorruptStoreException(
                             "row store " + directory + " is missing the file " + name + CorruptStoreException.ADVICE);
                 }
@@ -242,6 +245,21 @@ public final class RocksDatabase {
                         .sorted()
                         .forEach(name -> names.add(name.substring(name.lastIndexOf('/') + 1))));
         return names;
+    }
+
+    /** Up to {@code parts - 1} ascending keys that divide a column family into parts of about as many files. */
+    public List<byte[]> splitKeys(Family family, int parts) {
+        TreeSet<byte[]> ends = new TreeSet<>(Arrays::compareUnsigned);
+        work(
+                "list its files",
+                open -> open.getColumnFamilyMetaData(handle(family)).levels().stream()
+                        .filter(level -> level.level() > 0)
+                        .forEach(level -> level.files().forEach(file -> ends.add(file.largestKey()))));
+        List<byte[]> all = List.copyOf(ends);
+        int count = Math.min(parts, all.size());
+        return IntStream.range(1, count)
+                .mapToObj(i -> all.get(i * all.size() / count - 1))
+                .toList();
     }
 
     /** The total size of the {@link #files}. */
@@ -442,6 +460,7 @@ public final class RocksDatabase {
             stats.put("background_errors", open.getLongProperty("rocksdb.background-errors"));
             stats.put("block_cache_bytes", tuning.cache().getUsage());
             stats.put("block_cache_capacity_bytes", tuning.options().blockCacheBytes());
+            stats.put("block_cache_max_bytes", tuning.options().maxBlockCacheBytes());
             ticker(stats, "block_cache_hits", TickerType.BLOCK_CACHE_HIT);
             ticker(stats, "block_cache_misses", TickerType.BLOCK_CACHE_MISS);
             ticker(stats, "memtable_hits", TickerType.MEMTABLE_HIT);

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
+import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import java.lang.management.ManagementFactory;
 import java.util.Locale;
@@ -10,7 +11,9 @@ import java.util.Locale;
  * <p><i>Immutable.</i>
  *
  * @param blockCacheBytes size of the block cache, which also holds indexes and filters
- * @param rowCacheBytes size of the off-heap cache for META and ROWS; 0 disables it
+ * @param maxBlockCacheBytes size of the block cache if the indexes and filters of a store need that much when it is opened
+ * @param rowCacheBytes maximum size of the off-heap row cache; 0 disables it
+ * @param pool the memory that the caches share with other users
  * @param writeBufferBytes size at which a memtable is flushed, capped by the memory of this JVM
  * @param backgroundJobs total number of threads for flushes and compactions
  * @param backgroundBytesPerSecond write rate limit for those threads, or 0 for none
@@ -23,7 +26,9 @@ import java.util.Locale;
  */
 public record RocksOptions(
         long blockCacheBytes,
+        long maxBlockCacheBytes,
         long rowCacheBytes,
+        MemoryPool pool,
         long writeBufferBytes,
         int backgroundJobs,
         long backgroundBytesPerSecond,
@@ -39,6 +44,8 @@ public record RocksOptions(
     private static final int MIN_OPEN_FILES = 64;
     private static final int MAX_OPEN_FILES = 1 << 20;
     private static final int FILES_PART = 16;
+    private static final long MIN_WORK_BYTES = 32 * MIB;
+    private static final int WORK_SHARE = 5;
 
     /** The compression algorithm for SST files. */
     public enum Compression {
@@ -67,6 +74,40 @@ public record RocksOptions(
                 maxOpenFiles == -1 || maxOpenFiles >= MIN_OPEN_FILES,
                 MIN_OPEN_FILES + " open files is the minimum; -1 means unlimited");
         writeBufferBytes = Math.min(writeBufferBytes, MemoryBudget.maxMemtableBytes());
+    }
+
+    /** Creates options with caches of fixed sizes. */
+    public RocksOptions(
+            long blockCacheBytes,
+            long rowCacheBytes,
+            long writeBufferBytes,
+            int backgroundJobs,
+            long backgroundBytesPerSecond,
+            int blockBytes,
+            Compression compression,
+            DirectReads directReads,
+            int maxOpenFiles,
+            String familyOptions,
+            String databaseOptions) {
+        this(
+                blockCacheBytes,
+                blockCacheBytes,
+                rowCacheBytes,
+                MemoryPool.unlimited(),
+                writeBufferBytes,
+                backgroundJobs,
+                backgroundBytesPerSecond,
+                blockBytes,
+                compression,
+                directReads,
+                maxOpenFiles,
+                familyOptions,
+                databaseOptions);
+    }
+
+    /** The memory in which a bulk load sorts its rows, or a compaction reads ahead. */
+    public long workBytes() {
+        return Math.min(blockCacheBytes, Math.max(MIN_WORK_BYTES, pool.bytes() / WORK_SHARE));
     }
 
     private static void require(boolean holds, String message) {
@@ -102,13 +143,15 @@ public record RocksOptions(
 
     /** The largest row cache that leaves enough direct memory for other uses. */
     public static long maxRowCacheBytes() {
-        return MemoryBudget.rowCacheShare(MemoryBudget.maxDirectBytes());
+        return MemoryBudget.maxRowCacheBytes(MemoryBudget.maxDirectBytes());
     }
 
     static RocksOptions defaults(MemoryBudget budget, int processors, int maxOpenFiles) {
         return new RocksOptions(
                 budget.blockCacheBytes(),
-                budget.rowCacheBytes(),
+                budget.maxBlockCacheBytes(),
+                Math.min(maxRowCacheBytes(), budget.poolBytes()),
+                new MemoryPool(budget.poolBytes()),
                 budget.memtableBytes(),
                 Math.max(2, processors),
                 0,
@@ -127,30 +170,48 @@ public record RocksOptions(
 
     /** Returns a copy with the given row cache size. */
     public RocksOptions withRowCacheBytes(long bytes) {
-        return with(bytes, writeBufferBytes, directReads);
+        return with(blockCacheBytes, bytes, writeBufferBytes, directReads, maxOpenFiles);
     }
 
     /** Returns a copy with the given memtable size. */
     public RocksOptions withWriteBufferBytes(long bytes) {
-        return with(rowCacheBytes, bytes, directReads);
+        return with(blockCacheBytes, rowCacheBytes, bytes, directReads, maxOpenFiles);
     }
 
     /** Returns a copy with the given direct I/O setting. */
     public RocksOptions withDirectReads(DirectReads use) {
-        return with(rowCacheBytes, writeBufferBytes, use);
+        return with(blockCacheBytes, rowCacheBytes, writeBufferBytes, use, maxOpenFiles);
     }
 
-    private RocksOptions with(long cacheBytes, long memtableBytes, DirectReads direct) {
+    /**
+     * Returns the options for a store whose filters and indexes need a block cache of the given size. Opening a file
+     * reads them all, so files are opened on first use if they do not fit.
+     */
+    RocksOptions forBlockCache(long neededBytes) {
+        long blocks = Math.max(blockCacheBytes, Math.min(maxBlockCacheBytes, neededBytes));
+        RocksOptions sized = with(blocks, rowCacheBytes, writeBufferBytes, directReads, maxOpenFiles);
+        return neededBytes > blocks ? sized.openingFilesOnUse() : sized;
+    }
+
+    /** RocksDB opens only a few files at startup if their number is limited. */
+    RocksOptions openingFilesOnUse() {
+        int files = maxOpenFiles == -1 ? MAX_OPEN_FILES : maxOpenFiles;
+        return with(blockCacheBytes, rowCacheBytes, writeBufferBytes, directReads, files);
+    }
+
+    private RocksOptions with(long blocks, long rows, long memtableBytes, DirectReads direct, int files) {
         return new RocksOptions(
-                blockCacheBytes,
-                cacheBytes,
+                blocks,
+                maxBlockCacheBytes,
+                rows,
+                pool,
                 memtableBytes,
                 backgroundJobs,
                 backgroundBytesPerSecond,
                 blockBytes,
                 compression,
                 direct,
-                maxOpenFiles,
+                files,
                 familyOptions,
                 databaseOptions);
     }

@@ -86,6 +86,10 @@ public final class RocksTuning implements AutoCloseable {
         this.purpose = purpose;
         long cacheBytes = purpose == Purpose.LIVE ? options.blockCacheBytes() : CHECKPOINT_CACHE_BYTES;
         this.cache = own(blockCache(Math.min(cacheBytes, options.blockCacheBytes())));
+        own(options.pool().count(cache::getUsage));
+        if (purpose == Purpose.BULK_LOAD) {
+            own(options.pool().lease(options.workBytes()));
+        }
         // Histograms are disabled because they would read the clock twice per operation.
         this.statistics = own(new Statistics(EnumSet.allOf(HistogramType.class)));
         this.statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);
@@ -181,8 +185,8 @@ public final class RocksTuning implements AutoCloseable {
      * The compaction read-ahead size per input file. With direct reads it counts as process memory, and a bulk load
      * leaves dozens of files that are compacted at once.
      */
-    private static long compactionReadaheadBytes(long blockCacheBytes) {
-        return Math.min(2 << 20, Math.max(128 << 10, blockCacheBytes / 256));
+    private static long compactionReadaheadBytes(long workBytes) {
+        return Math.min(2 << 20, Math.max(128 << 10, workBytes / 256));
     }
 
     private DBOptions database() {
@@ -191,7 +195,7 @@ public final class RocksTuning implements AutoCloseable {
         set(names, "max_open_files", options.maxOpenFiles());
         set(names, "use_direct_reads", options.directReads() == DirectReads.YES);
         set(names, "bytes_per_sync", 1 << 20);
-        set(names, "compaction_readahead_size", compactionReadaheadBytes(options.blockCacheBytes()));
+        set(names, "compaction_readahead_size", compactionReadaheadBytes(options.workBytes()));
         set(names, "keep_log_file_num", 4);
         set(names, "max_log_file_size", 16 << 20);
         set(names, "info_log_level", purpose == Purpose.LIVE ? "INFO_LEVEL" : "WARN_LEVEL");

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowRange;
@@ -33,7 +34,8 @@ class CompleteCollectionsTest {
     private static final byte[] TOO_LONG = new byte[RowCache.TOO_LONG];
     private static final byte[] NOTHING = new byte[0];
 
-    private final RowCache cache = new RowCache(RowCache.Kind.ELEMENTS, 4 << 20);
+    private final CachedRows cached = CachedRows.open(4 << 20, MemoryPool.unlimited());
+    private final RowCache cache = cached.of(RowCache.Kind.ELEMENTS);
     private final BatchRows batch = new BatchRows();
 
     @Test
@@ -136,7 +138,7 @@ class CompleteCollectionsTest {
 
     @Test
     void rowsThatDoNotCountMakeWayFirst() {
-        RowCache tight = new RowCache(RowCache.Kind.ELEMENTS, 8 << 20);
+        RowCache tight = CachedRows.open(8 << 20, MemoryPool.unlimited()).of(RowCache.Kind.ELEMENTS);
         for (int version = 1; version <= 40; version++) {
             begins(tight, version);
             for (int i = 0; i < 10_000; i++) {
@@ -326,7 +328,7 @@ class CompleteCollectionsTest {
 
     private long figure(String name) {
         Map<String, Long> stats = new LinkedHashMap<>();
-        cache.stats("element_cache", stats);
+        cached.stats(stats);
         return stats.getOrDefault("element_cache_" + name, -1L);
     }
 

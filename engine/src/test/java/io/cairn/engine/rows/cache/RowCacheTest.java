@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
@@ -30,7 +31,8 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.junit.jupiter.api.Test;
 
 class RowCacheTest {
-    private final RowCache cache = new RowCache(RowCache.Kind.METAS, 2 << 20);
+    private final CachedRows cached = rows(2 << 20);
+    private final RowCache cache = cached.of(RowCache.Kind.METAS);
     private final BatchRows batch = new BatchRows();
 
     @Test
@@ -50,7 +52,8 @@ class RowCacheTest {
     @Test
     void theIndexDoesNotGrowWithTheRowsOfDroppedVersions() {
         int rows = 20_000;
-        RowCache elements = new RowCache(RowCache.Kind.ELEMENTS, 64 << 20);
+        CachedRows all = rows(64 << 20);
+        RowCache elements = all.of(RowCache.Kind.ELEMENTS);
         for (long version = 1; version <= 12; version++) {
             elements.ended(new RowRange(Family.ROWS, versionStart(version - 1), versionStart(version)));
             BatchRows added = new BatchRows();
@@ -62,9 +65,9 @@ class RowCacheTest {
             elements.committed(added);
         }
         Map<String, Long> stats = new HashMap<>();
-        elements.stats("elements", stats);
-        assertTrue(stats.get("elements_rows") < 4L * rows, stats.toString());
-        assertEquals(0, stats.get("elements_evictions"));
+        all.stats(stats);
+        assertTrue(stats.get("element_cache_rows") < 4L * rows, stats.toString());
+        assertEquals(0, stats.get("element_cache_evictions"));
         for (int i = 0; i < rows; i++) {
             byte[] key = ByteBuffer.allocate(12).putLong(12).putInt(i).array();
             assertArrayEquals(bytes("row"), elements.find(RowHash.of(key), 0, key));
@@ -145,7 +148,7 @@ class RowCacheTest {
 
     @Test
     void keepsElementsOnlyOnceTheyWereRead() {
-        RowCache elements = new RowCache(RowCache.Kind.ELEMENTS, 2 << 20);
+        RowCache elements = rows(2 << 20).of(RowCache.Kind.ELEMENTS);
         byte[] key = RowStoreContract.row(7, 1);
         int hash = RowHash.of(key);
         batch.put(Family.ROWS, key, bytes("v"));
@@ -203,7 +206,7 @@ class RowCacheTest {
             left.addAndGet(-bytes);
             return ByteBuffer.allocateDirect(bytes);
         });
-        RowCache poor = new RowCache(RowCache.Kind.METAS, 16 << 20, little);
+        RowCache poor = new CachedRows(16 << 20, little, MemoryPool.unlimited()).of(RowCache.Kind.METAS);
         int found = 0;
         for (int i = 0; i < 100_000; i++) {
             write(poor, 1, bytes("key" + i), bytes("a row of some length " + i));
@@ -236,20 +239,26 @@ class RowCacheTest {
     }
 
     @Test
-    void admitsWhatWasReadOnceOnlyInPlaceOfWhatNobodyReads() {
+    void admitsNearlyEveryRowEvenIfAllOthersAreRead() {
+        int declined = 0;
         for (int i = 0; i < 100_000; i++) {
-            put(1, "key" + i, "a row that fills the cache");
+            fill("key" + i, "a row that fills the cache, and is read");
+            declined += raw(1, "key" + i) == RowCache.MISS ? 1 : 0;
+            find(1, "key" + Math.max(0, i - 5000));
         }
-        fill("a", "row");
-        assertEquals("row", find(1, "a"));
+        assertTrue(declined < 5000, "declined " + declined);
+    }
+
+    @Test
+    void forgetsARowWhoseLongerSuccessorIsDeclined() {
         for (int i = 0; i < 100_000; i++) {
-            put(1, "key" + i, "a row that fills the cache, and is read");
-            find(1, "key" + i);
+            String key = "key" + i % 30_000;
+            String row = "x".repeat(10 + i / 30_000 * 10);
+            put(1, key, row);
+            String found = find(1, key);
+            assertTrue(found.equals(row) || found.equals("(miss)"), found);
+            find(1, "key" + (i + 25_000) % 30_000);
         }
-        fill("b", "row");
-        assertSame(RowCache.MISS, raw(1, "b"));
-        fill("b", "row");
-        assertEquals("row", find(1, "b"));
     }
 
     private void fill(String key, String row) {
@@ -269,7 +278,7 @@ class RowCacheTest {
     @Test
     void drawsFromAllRowsOfAVersionThatItHas() {
         int count = 20_000;
-        RowCache elements = new RowCache(RowCache.Kind.ELEMENTS, 32 << 20);
+        RowCache elements = rows(32 << 20).of(RowCache.Kind.ELEMENTS);
         batch.begins(1);
         batch.begins(2);
         for (int i = 0; i < 3 * count; i++) {
@@ -296,16 +305,14 @@ class RowCacheTest {
 
     @Test
     void keepsNothingOfElementsThatWentFromAVersionThatItHas() {
-        RowCache elements = new RowCache(RowCache.Kind.ELEMENTS, 2 << 20);
+        RowCache elements = cached.of(RowCache.Kind.ELEMENTS);
         batch.begins(1);
         batch.putNew(Family.ROWS, element(1, 7), bytes("row"));
         elements.committed(batch);
         batch.clear();
         batch.delete(Family.ROWS, element(1, 7));
         elements.committed(batch);
-        Map<String, Long> stats = new HashMap<>();
-        elements.stats("elements", stats);
-        assertEquals(0, stats.get("elements_rows"));
+        assertEquals(0, figure("element_cache_rows"));
         assertSame(RowChanges.DELETED, elements.find(RowHash.of(element(1, 7)), 0, element(1, 7)));
     }
 
@@ -420,6 +427,10 @@ class RowCacheTest {
 
     // ---- shorthand
 
+    private static CachedRows rows(long bytes) {
+        return CachedRows.open(bytes, MemoryPool.unlimited());
+    }
+
     private void put(int namespace, String key, String row) {
         write(cache, namespace, bytes(key), bytes(row));
     }
@@ -454,7 +465,7 @@ class RowCacheTest {
 
     private Map<String, Long> stats() {
         Map<String, Long> stats = new LinkedHashMap<>();
-        cache.stats("row_cache", stats);
+        cached.stats(stats);
         return stats;
     }
 

@@ -12,7 +12,7 @@ class RowIndexTest {
     private static final int RECORDS = 400_000;
 
     private final CacheMemory memory = new CacheMemory(64 << 20);
-    private final RowIndex index = new RowIndex(memory, RowIndex.WAYS_TO_KEEP_ALL, 1 << 22);
+    private final RowIndex index = new RowIndex(memory, 1 << 22);
 
     @Test
     void findsEachRecordWhileItGrows() {
@@ -70,7 +70,7 @@ class RowIndexTest {
             }
             return ByteBuffer.allocateDirect(bytes);
         });
-        RowIndex poor = new RowIndex(little, RowIndex.WAYS, 1 << 22);
+        RowIndex poor = new RowIndex(little, 1 << 22);
         for (int i = 0; i < RECORDS; i++) {
             RowIndex.Table table = poor.tableForInsert(hash(i));
             int slot = table.victim(hash(i));

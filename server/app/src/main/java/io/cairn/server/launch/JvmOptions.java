@@ -17,12 +17,13 @@ import java.util.List;
 record JvmOptions(int java, CustomOptions custom) {
     /**
      * Native memory (write buffer, blocks, row cache) uses huge pages where the system offers them on request, and is
-     * not returned to the system after each flush. All threads use one arena, because only the main arena grows by more
+     * not returned to the system after each flush. The row cache and Netty allocate 4 MiB at a time, which is mapped
+     * separately and does return to the system. All threads use one arena, because only the main arena grows by more
      * than is requested: any other makes a system call for each block that RocksDB reads. docs/decisions.md gives the
      * measured effect of the single arena.
      */
     static final String MALLOC_TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1"
-            + ":glibc.malloc.top_pad=16777216:glibc.malloc.mmap_threshold=33554432"
+            + ":glibc.malloc.top_pad=2097152:glibc.malloc.mmap_threshold=4194304"
             + ":glibc.malloc.trim_threshold=268435456";
 
     private static final long MAX_YOUNG_MB = 512;

@@ -91,7 +91,8 @@ class LaunchToolTest {
     @Test
     void dividesTheBudget() throws Exception {
         String server = script("", "server", "--memory-budget", "1128mb");
-        assertOptions(server, "-Xmx300m", "-Xmn100m", "-XX:MaxDirectMemorySize=550m", "-Dcairn.budget.mb=1128", "-jar");
+        assertOptions(
+                server, "-Xmx300m", "-Xmn100m", "-XX:MaxDirectMemorySize=1410m", "-Dcairn.budget.mb=1128", "-jar");
         assertTrue(server.endsWith(" \"${2}\" \"${3}\"\n"), server);
         assertOptions(script("", "server"), "-Dcairn.budget.mb=3072", "-XX:-UseAdaptiveSizePolicy");
         assertOptions(script("", "server", "--memory-budget", "9000gb"), "-Dcairn.budget.mb=4096");

@@ -221,11 +221,11 @@ public final class Directives {
     public static final Directive ROCKS_BLOCK_CACHE = ROCKSDB.directive(Kind.MEMORY, "rocksdb-block-cache-bytes", "0")
             .fixed()
             .doc(
-                    "Size of RocksDB's block cache, which includes indexes and filters; 0 for a share of the memory budget.");
+                    "Size of RocksDB's block cache, which includes indexes and filters; 0 for a part of the memory pool that depends on their size at startup.");
     public static final Directive ROCKS_ROW_CACHE = ROCKSDB.directive(Kind.MEMORY, "rocksdb-row-cache-bytes", "0")
             .fixed()
             .doc(
-                    "Size of the off-heap row cache, at most 3/5 of -XX:MaxDirectMemorySize; 0 for a share of the memory budget.");
+                    "Size of the off-heap row cache, at most 3/5 of -XX:MaxDirectMemorySize; 0 for whatever is free in the memory pool.");
     public static final Directive ROCKS_MEMTABLE = ROCKSDB.directive(Kind.MEMORY, "rocksdb-write-buffer-bytes", "0")
             .fixed()
             .doc("Size at which the memtable is flushed to SST files, at most 1/16 of -XX:MaxDirectMemorySize;"
@@ -378,11 +378,11 @@ public final class Directives {
             .directive(Kind.MEMORY, "memory-budget", "0")
             .fixed()
             .doc(
-                    "Memory for the whole process, including heap, caches and buffers; 0 for 75 % of the memory of the machine or container.");
+                    "Memory for the whole process, including heap, caches and buffers; 0 for 3/4 of the memory of the machine, or 7/8 of that of a container.");
     public static final Directive MAXMEMORY = MEMORY_AND_KEYS
             .directive(Kind.MEMORY, "maxmemory", "0")
             .doc(
-                    "With engine memory, the memory limit of the dataset; with rocksdb, the size of the caches, applied at startup. 0 for no limit.");
+                    "With engine memory, the memory limit of the dataset; with rocksdb, the size of the memory pool for caches and buffers, applied at startup. 0 for no limit.");
     public static final Directive MAXMEMORY_CLIENTS = MEMORY_AND_KEYS
             .directive(Kind.MEMORY_SHARE, "maxmemory-clients", "0")
             .effect("large requests and replies wait for memory, whereas Redis disconnects clients immediately")

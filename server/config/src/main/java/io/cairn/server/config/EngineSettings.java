@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.maintenance.Scrubber;
+import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.UsageClock;
 import io.cairn.engine.rows.rocks.DirectReads;
 import io.cairn.engine.rows.rocks.MemoryBudget;
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * <p><i>Thread-safe.</i>
  */
 public final class EngineSettings {
-    private static final long MIN_CACHE_BYTES = 8L << 20;
+
     private static final long MAX_SAMPLES = 64;
 
     private static final Logger LOG = LoggerFactory.getLogger(EngineSettings.class);
@@ -71,14 +72,13 @@ public final class EngineSettings {
         return configuration.text(Directives.ENGINE).equals("memory");
     }
 
-    /** How the memory of the process is divided by default. */
+    /** How the memory of the process is divided. */
     public MemoryBudget budget() {
         try {
             MemoryBudget budget = MemoryBudget.of(number(Directives.MEMORY_BUDGET));
-            boolean hasDefaultSizes = number(Directives.MAXMEMORY) == 0
-                    && number(Directives.ROCKS_ROW_CACHE) == 0
-                    && number(Directives.ROCKS_MEMTABLE) == 0;
-            return hasDefaultSizes ? budget.withLargerWriteBuffer() : budget;
+            long memtableBytes = number(Directives.ROCKS_MEMTABLE);
+            MemoryBudget divided = memtableBytes == 0 ? budget : budget.withMemtableBytes(memtableBytes);
+            return divided.withPoolOfAtMost(orElse(Directives.MAXMEMORY, Long.MAX_VALUE));
         } catch (IllegalArgumentException e) {
             throw new ConfigException(String.valueOf(e.getMessage()));
         }
@@ -86,7 +86,7 @@ public final class EngineSettings {
 
     /**
      * The value of {@code maxmemory} that is in effect. It is clamped to the part of the memory budget that the dataset
-     * (with engine memory) or the caches (with engine rocksdb) can have.
+     * (with engine memory) or the memory pool (with engine rocksdb) can have.
      */
     public long maxMemory() {
         long configured = number(Directives.MAXMEMORY);
@@ -96,8 +96,7 @@ public final class EngineSettings {
         if (isInMemory()) {
             return Math.min(configured, MemoryBudget.maxDatasetBytes());
         }
-        MemoryBudget budget = budget();
-        return Math.min(configured, budget.blockCacheBytes() + budget.rowCacheBytes());
+        return Math.min(configured, budget().poolBytes());
     }
 
     /** One line for each setting of the engine that is unsafe or not honoured. Invalid settings are left to {@link #options}. */
@@ -135,14 +134,13 @@ public final class EngineSettings {
 
     private Optional<String> oversizedCaches() {
         try {
-            MemoryBudget budget = budget();
-            long share = budget.blockCacheBytes() + budget.rowCacheBytes();
+            long share = MemoryBudget.of(number(Directives.MEMORY_BUDGET)).poolBytes();
             long rows = Math.min(number(Directives.ROCKS_ROW_CACHE), RocksOptions.maxRowCacheBytes());
             return number(Directives.ROCKS_BLOCK_CACHE) <= share - rows
                     ? Optional.empty()
                     : Optional.of("rocksdb-block-cache-bytes and rocksdb-row-cache-bytes exceed the " + (share >> 20)
                             + " MB that the memory budget has for caches: the server may run out of memory");
-        } catch (ConfigException e) {
+        } catch (IllegalArgumentException e) {
             LOG.debug("an invalid memory budget is reported when the engine is opened", e);
             return Optional.empty();
         }
@@ -150,16 +148,14 @@ public final class EngineSettings {
 
     private RocksOptions rocks() {
         RocksOptions machine = RocksOptions.defaults(budget());
-        long caches = maxMemory();
+        long rows = Math.min(RocksOptions.maxRowCacheBytes(), number(Directives.ROCKS_ROW_CACHE));
+        // A row cache of a configured size does not yield, so the block cache must fit beside it.
+        long besideRows = Math.max(machine.pool().bytes() / 8, machine.pool().bytes() / 4 * 3 - rows);
         return new RocksOptions(
-                orElse(
-                        Directives.ROCKS_BLOCK_CACHE,
-                        caches == 0 ? machine.blockCacheBytes() : Math.max(MIN_CACHE_BYTES, caches / 4 * 3)),
-                Math.min(
-                        RocksOptions.maxRowCacheBytes(),
-                        orElse(
-                                Directives.ROCKS_ROW_CACHE,
-                                caches == 0 ? machine.rowCacheBytes() : Math.max(MIN_CACHE_BYTES, caches / 4))),
+                orElse(Directives.ROCKS_BLOCK_CACHE, Math.min(machine.blockCacheBytes(), besideRows)),
+                orElse(Directives.ROCKS_BLOCK_CACHE, Math.min(machine.maxBlockCacheBytes(), besideRows)),
+                rows == 0 ? machine.rowCacheBytes() : rows,
+                rows == 0 ? machine.pool() : MemoryPool.unlimited(),
                 orElse(Directives.ROCKS_MEMTABLE, machine.writeBufferBytes()),
                 (int) orElse(Directives.ROCKS_JOBS, machine.backgroundJobs()),
                 number(Directives.ROCKS_RATE),

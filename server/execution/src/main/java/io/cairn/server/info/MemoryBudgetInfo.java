@@ -1,7 +1,7 @@
 package io.cairn.server.info;
 
 import io.cairn.engine.rows.rocks.MemoryBudget;
-import io.netty.util.internal.PlatformDependent;
+import io.netty.buffer.PooledByteBufAllocator;
 import java.lang.management.ManagementFactory;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -29,10 +29,9 @@ public final class MemoryBudgetInfo {
     void add(InfoSection.Fields fields) {
         Map<String, Long> metrics = rows.get();
         long rowCache = 0;
-        long rowCacheCapacity = 0;
+
         for (String cache : ROW_CACHES) {
             rowCache += metrics.getOrDefault(cache + "_bytes", 0L);
-            rowCacheCapacity += metrics.getOrDefault(cache + "_capacity_bytes", 0L);
         }
         fields.add("memory_budget", budget.bytes());
         share(
@@ -40,14 +39,18 @@ public final class MemoryBudgetInfo {
                 "heap",
                 budget.heapBytes(),
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
-        share(
-                fields,
-                "block_cache",
-                metrics.getOrDefault("block_cache_capacity_bytes", 0L),
-                metrics.getOrDefault("block_cache_bytes", 0L));
-        share(fields, "row_cache", rowCacheCapacity, rowCache);
+        long blockCache = metrics.getOrDefault("block_cache_bytes", 0L);
+        long network = networkBytes();
+        share(fields, "pool", budget.poolBytes(), blockCache + rowCache + network);
+        share(fields, "block_cache", metrics.getOrDefault("block_cache_capacity_bytes", 0L), blockCache);
+        share(fields, "row_cache", metrics.getOrDefault("row_cache_capacity_bytes", 0L), rowCache);
         share(fields, "write_buffer", budget.writeBufferBytes(), metrics.getOrDefault("memtable_bytes", 0L));
-        share(fields, "network", budget.networkBytes(), Math.max(0, PlatformDependent.usedDirectMemory()));
+        share(fields, "network", Math.max(network, budget.poolBytes() - blockCache), network);
+    }
+
+    /** The off-heap memory of the network buffers. */
+    public static long networkBytes() {
+        return PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
     }
 
     private static void share(InfoSection.Fields fields, String name, long target, long used) {

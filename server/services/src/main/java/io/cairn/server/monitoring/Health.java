@@ -1,5 +1,6 @@
 package io.cairn.server.monitoring;
 
+import io.cairn.engine.rows.rocks.TableSizes;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import java.util.ArrayList;
@@ -108,6 +109,7 @@ record Health(List<Problem> problems) {
         replicaCheck(snapshot, found);
         quorum(snapshot, found);
         resources(snapshot, found);
+        blockCache(snapshot, found);
         backups(snapshot, found);
         snapshot.groups("tls_cert_").forEach((use, certificate) -> certificate(use, certificate, found));
         found.sort(Comparator.comparing(Problem::severity));
@@ -348,6 +350,26 @@ record Health(List<Problem> problems) {
                     "Writes are stalled because flushes and compactions are falling behind.",
                     "Reduce the write rate, or use a faster disk.");
         }
+    }
+
+    private static void blockCache(InfoValues snapshot, List<Problem> found) {
+        long filters = snapshot.number("rows_filter_and_index_bytes");
+        long capacity = snapshot.number("rows_block_cache_capacity_bytes");
+        if (filters <= capacity) {
+            return;
+        }
+        long needed = TableSizes.cacheBytesFor(filters);
+        long missing = needed - snapshot.number("rows_block_cache_max_bytes");
+        warning(
+                found,
+                "filters_exceed_cache",
+                "Filters and indexes (" + filters / MIB + " MB) do not fit into the block cache (" + capacity / MIB
+                        + " MB), so a lookup needs up to three disk reads instead of one.",
+                missing <= 0
+                        ? "Restart the server, which enlarges the block cache."
+                        : "Add about " + (missing * 5 / 2 / MIB + 1)
+                                + " MB of memory, or set rocksdb-block-cache-bytes to " + (needed / MIB + 1)
+                                + "mb if the budget has room for it, and restart the server.");
     }
 
     /** A short-lived certificate is reported only in the last fifth of its lifetime, when its renewal is overdue. */

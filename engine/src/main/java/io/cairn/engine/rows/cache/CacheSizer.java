@@ -1,0 +1,131 @@
+package io.cairn.engine.rows.cache;
+
+import io.cairn.engine.rows.MemoryPool;
+import io.cairn.wal.time.Stopwatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the row cache within what the other users of the {@link MemoryPool} leave, and allocates its memory in advance.
+ *
+ * <p>Only a garbage collection can free memory that lock-free readers may refer to, so shrinking pauses the process
+ * briefly. To make that rare, a small excess is tolerated, and the cache grows back slowly.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class CacheSizer {
+    private static final Logger LOG = LoggerFactory.getLogger(CacheSizer.class);
+
+    private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** The divisors of the pool size that give the least size, the tolerated excess and the growth per period. */
+    private static final int MIN_SHARE = 8;
+
+    private static final int TOLERANCE_SHARE = 32;
+    private static final int GROWTH_SHARE = 256;
+
+    /** The smallest cache for which the memory that is allocated in advance is a small fraction. */
+    private static final long PREALLOCATION_THRESHOLD_BYTES = 256L << 20;
+
+    private final CachedRows rows;
+    private final CacheMemory memory;
+    private final MemoryPool pool;
+    private final MemoryPool.Lease counted;
+    private final MemoryPool.Lease yielding;
+    private final Thread thread = new Thread(this::run, "cache-memory");
+    private volatile boolean isClosed;
+
+    CacheSizer(CachedRows rows, CacheMemory memory, MemoryPool pool) {
+        this.rows = rows;
+        this.memory = memory;
+        this.pool = pool;
+        this.counted = pool.count(memory::bytes);
+        memory.limitBytes(availableBytes());
+        this.yielding = pool.yielding(this::shrink);
+    }
+
+    /** Starts the thread, if the cache needs one. */
+    void start() {
+        if (pool.isLimited() || preallocates()) {
+            thread.setDaemon(true);
+            thread.start();
+        }
+    }
+
+    private boolean preallocates() {
+        return rows.maxBytes() >= PREALLOCATION_THRESHOLD_BYTES;
+    }
+
+    /** Signals that the cache has taken memory. */
+    void grew() {
+        if (preallocates()) {
+            LockSupport.unpark(thread);
+        }
+    }
+
+    private void run() {
+        long dueNanos = Stopwatch.nanos();
+        while (!isClosed) {
+            long nowNanos = Stopwatch.nanos();
+            if (nowNanos - dueNanos >= 0) {
+                dueNanos = nowNanos + PERIOD_NANOS;
+                adjust();
+            }
+            if (preallocates()) {
+                memory.prepare();
+            }
+            LockSupport.parkNanos(this, dueNanos - nowNanos);
+        }
+    }
+
+    /** The work of one period. */
+    synchronized void adjust() {
+        if (pool.isLimited()) {
+            memory.limitBytes(memory.limitBytes() + pool.bytes() / GROWTH_SHARE);
+            shrink();
+        }
+    }
+
+    private long availableBytes() {
+        return pool.isLimited()
+                ? Math.max(pool.bytes() / MIN_SHARE, memory.bytes() + pool.freeBytes())
+                : Long.MAX_VALUE;
+    }
+
+    private synchronized void shrink() {
+        long limit = Math.min(memory.limitBytes(), availableBytes());
+        memory.limitBytes(limit);
+        long before = memory.bytes();
+        if (isClosed || before - limit <= pool.bytes() / TOLERANCE_SHARE) {
+            return;
+        }
+        memory.releaseReady();
+        while (memory.bytes() > limit && rows.releaseSegment()) {
+            Thread.onSpinWait(); // each round takes the lock again, so that commits continue
+        }
+        collect(before);
+    }
+
+    private void collect(long bytesBefore) {
+        if (bytesBefore - memory.bytes() > pool.bytes() / TOLERANCE_SHARE / 2) {
+            LOG.debug("row cache released memory bytes_before={} bytes={}", bytesBefore, memory.bytes());
+            System.gc();
+        }
+    }
+
+    /** Stops the thread. A cache that would crowd out that of the next store is freed at once. */
+    synchronized void close() {
+        isClosed = true;
+        LockSupport.unpark(thread);
+        yielding.close();
+        long before = memory.bytes();
+        if (before > pool.bytes() / MIN_SHARE) {
+            memory.releaseReady();
+            rows.clear();
+            collect(before);
+        }
+        counted.close();
+    }
+}

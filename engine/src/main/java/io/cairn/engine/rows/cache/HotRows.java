@@ -1,0 +1,116 @@
+package io.cairn.engine.rows.cache;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
+import java.util.zip.CheckedOutputStream;
+
+/**
+ * A Bloom filter of the cached rows that were being read, with two bytes per row. It is saved as a hint, from which the
+ * next start knows which rows of a scan to cache. It holds no data, so an outdated one does no harm.
+ *
+ * <p><i>Not thread-safe while rows are added.</i>
+ */
+public final class HotRows {
+    private static final int MAGIC = 0x484F5431; // HOT1
+    private static final int ROWS_PER_WORD = 4;
+
+    /** The magic number, two counts and the checksum. */
+    private static final int OTHER_BYTES = 2 * Integer.BYTES + 2 * Long.BYTES;
+
+    private final long[] words;
+    private long keys;
+    private long elements;
+
+    /** Creates an empty filter for about this many rows. */
+    HotRows(long rows) {
+        words = new long[(int) Math.min(maxWords(), rows / ROWS_PER_WORD + 1)];
+    }
+
+    private static long maxWords() {
+        return Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 16 / Long.BYTES);
+    }
+
+    /** Adds a row, unless it is an index node. */
+    void add(RowCache.Kind kind, int hash) {
+        if (kind != RowCache.Kind.NODES) {
+            words[KeyFilter.word(words.length, hash)] |= KeyFilter.bits(hash);
+            keys += kind == RowCache.Kind.METAS ? 1 : 0;
+            elements += kind == RowCache.Kind.ELEMENTS ? 1 : 0;
+        }
+    }
+
+    /** Whether the row with this hash was probably hot. */
+    public boolean mayContain(int hash) {
+        long bits = KeyFilter.bits(hash);
+        return (words[KeyFilter.word(words.length, hash)] & bits) == bits;
+    }
+
+    /** The number of hot keys. */
+    public long keys() {
+        return keys;
+    }
+
+    /** The number of hot elements of collections. */
+    public long elements() {
+        return elements;
+    }
+
+    /** Replaces a file with this filter. The file is not synced. */
+    public void write(Path file) throws IOException {
+        Path partial = file.resolveSibling(file.getFileName() + ".new");
+        try {
+            CRC32C checksum = new CRC32C();
+            try (DataOutputStream out = new DataOutputStream(
+                    new CheckedOutputStream(new BufferedOutputStream(Files.newOutputStream(partial)), checksum))) {
+                out.writeInt(MAGIC);
+                out.writeLong(keys);
+                out.writeLong(elements);
+                for (long word : words) {
+                    out.writeLong(word);
+                }
+                out.writeInt((int) checksum.getValue());
+            }
+            Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(partial);
+        }
+    }
+
+    /**
+     * Reads a filter.
+     *
+     * @throws IOException if the file is missing, corrupt, of another version or too large for the heap
+     */
+    public static HotRows read(Path file) throws IOException {
+        long count = (Files.size(file) - OTHER_BYTES) / Long.BYTES;
+        if (count < 1 || count > maxWords()) {
+            throw new IOException("the file is truncated or too large for the heap");
+        }
+        CRC32C checksum = new CRC32C();
+        try (DataInputStream in = new DataInputStream(
+                new CheckedInputStream(new BufferedInputStream(Files.newInputStream(file)), checksum))) {
+            if (in.readInt() != MAGIC) {
+                throw new IOException("the file has an unknown format");
+            }
+            HotRows hot = new HotRows((count - 1) * ROWS_PER_WORD);
+            hot.keys = in.readLong();
+            hot.elements = in.readLong();
+            for (int i = 0; i < count; i++) {
+                hot.words[i] = in.readLong();
+            }
+            int expected = (int) checksum.getValue();
+            if (in.readInt() != expected) {
+                throw new IOException("the file has a wrong checksum");
+            }
+            return hot;
+        }
+    }
+}

@@ -1,0 +1,212 @@
+package io.cairn.engine.rows.disk;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.cache.CachedRows;
+import io.cairn.engine.rows.cache.HotRows;
+import io.cairn.engine.rows.cache.KeyFilter;
+import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.wal.ThreadEnd;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Lock;
+import java.util.function.BiPredicate;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides what {@link CacheWarmer} reads after the store is opened. If all data fits into the row cache, that is
+ * everything. Otherwise it is first the rows that were hot before, of which this class keeps a hint in the file
+ * {@code HOT_ROWS}. Column families are scanned in several key ranges at once.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class CacheRefill {
+    private static final Logger LOG = LoggerFactory.getLogger(CacheRefill.class);
+
+    /** A point read costs as much as scanning this many rows, so sparser hot rows are left to be read on demand. */
+    private static final int SCANNED_PER_HOT_ROW_MAX = 64;
+
+    private static final int THREADS = 4;
+    private static final long SAVE_MILLIS = 60_000;
+
+    /** The period grows by a millisecond per this many cached rows, so that saving takes 1 % of the time at most. */
+    private static final int ROWS_PER_MILLI = 100;
+
+    /** What a cached row needs beyond its size on disk. */
+    private static final int ROW_OVERHEAD_BYTES = 48;
+
+    private final RocksDatabase database;
+    private final CachedRows cache;
+    private final KeyFilter filter;
+    private final Lock writing;
+    private final Supplier<CacheWarmer> warmers;
+    private final Path hint;
+    private volatile @Nullable Thread thread;
+    private long lastSaveMillis = Long.MIN_VALUE;
+
+    /** @param writing the lock that every commit holds */
+    CacheRefill(
+            RocksDatabase database,
+            Path directory,
+            CachedRows cache,
+            KeyFilter filter,
+            Lock writing,
+            Supplier<CacheWarmer> warmers) {
+        this.database = database;
+        this.hint = directory.resolve("HOT_ROWS");
+        this.cache = cache;
+        this.filter = filter;
+        this.writing = writing;
+        this.warmers = warmers;
+    }
+
+    /** Starts the warm-up, unless it has been started before. The caller holds the commit lock. */
+    void start(ToLongFunction<byte[]> versionOfElements) {
+        if (thread == null && !database.isClosed()) {
+            thread = started(() -> run(versionOfElements));
+        }
+    }
+
+    private static Thread started(Runnable work) {
+        Thread created = new Thread(
+                () -> {
+                    try {
+                        work.run();
+                    } catch (RuntimeException | Error e) {
+                        // Either the store was closed, or a later read of these rows reports the same error.
+                        LOG.debug("cache warm-up stopped; the cache is filled on demand", e);
+                    }
+                },
+                "cache-refill");
+        created.setDaemon(true);
+        created.start();
+        return created;
+    }
+
+    boolean isRunning() {
+        Thread running = thread;
+        return running != null && running.isAlive();
+    }
+
+    private void run(ToLongFunction<byte[]> versionOfElements) {
+        CacheWarmer warmer = warmers.get();
+        RowCache keys = cache.of(RowCache.Kind.METAS);
+        boolean hasAllKeys = false;
+        try {
+            if (!fits(Family.META, Family.VALUES, Family.ROWS)) {
+                warmHotRows(warmer);
+            }
+            boolean withValues = fits(Family.META, Family.VALUES);
+            hasAllKeys = fits(Family.META)
+                    && scan(
+                            Family.META,
+                            (from, to) -> warmer.keys(from, to, keys, filter, withValues, versionOfElements));
+        } finally {
+            writing.lock();
+            try {
+                filter.complete(hasAllKeys);
+            } finally {
+                writing.unlock();
+            }
+        }
+        if (fits(Family.ROWS)) {
+            warmer.elements(cache.of(RowCache.Kind.ELEMENTS));
+        }
+    }
+
+    private boolean fits(Family... families) {
+        long bytes = 0;
+        for (Family family : families) {
+            bytes += database.bytes(family);
+            bytes += family == Family.VALUES ? 0 : ROW_OVERHEAD_BYTES * database.estimatedRows(family);
+        }
+        return bytes <= cache.capacityBytes();
+    }
+
+    private void warmHotRows(CacheWarmer warmer) {
+        HotRows hot;
+        try {
+            if (!Files.exists(hint)) {
+                return;
+            }
+            hot = HotRows.read(hint);
+        } catch (IOException e) {
+            LOG.warn("ignoring the list of hot rows; the cache is filled on demand reason=\"{}\"", e.getMessage());
+            return;
+        }
+        if (isDense(hot.keys(), Family.META)) {
+            scan(Family.META, (from, to) -> warmer.hotRows(Family.META, from, to, hot, cache.of(RowCache.Kind.METAS)));
+        }
+        if (isDense(hot.elements(), Family.ROWS)) {
+            scan(
+                    Family.ROWS,
+                    (from, to) -> warmer.hotRows(Family.ROWS, from, to, hot, cache.of(RowCache.Kind.ELEMENTS)));
+        }
+    }
+
+    /** In META, the scan also passes over the value rows, which count by their size. */
+    private boolean isDense(long hotRows, Family family) {
+        long valueRows = family == Family.META ? database.bytes(Family.VALUES) / 256 : 0;
+        return hotRows > 0 && hotRows >= (database.estimatedRows(family) + valueRows) / SCANNED_PER_HOT_ROW_MAX;
+    }
+
+    /** Scans a column family in parallel ranges, and returns whether all of them were completed. */
+    private boolean scan(Family family, BiPredicate<byte[], byte @Nullable []> range) {
+        List<byte[]> splits = database.splitKeys(family, THREADS);
+        List<Thread> threads = new ArrayList<>();
+        AtomicInteger completed = new AtomicInteger();
+        try {
+            for (int i = 0; i <= splits.size(); i++) {
+                byte[] from = i == 0 ? new byte[0] : splits.get(i - 1);
+                byte[] to = i == splits.size() ? null : splits.get(i);
+                threads.add(started(() -> completed.addAndGet(range.test(from, to) ? 1 : 0)));
+            }
+        } finally {
+            threads.forEach(ThreadEnd::await);
+        }
+        return completed.get() == splits.size() + 1;
+    }
+
+    /** Saves the hint if that is due. */
+    synchronized void saveIfDue(long nowMillis) {
+        if (lastSaveMillis == Long.MIN_VALUE) {
+            lastSaveMillis = nowMillis;
+        } else if (nowMillis - lastSaveMillis >= SAVE_MILLIS + cache.rowCount() / ROWS_PER_MILLI) {
+            lastSaveMillis = nowMillis;
+            save();
+        }
+    }
+
+    /** Saves the hint if a start would use it. A node that is idle or still warming up keeps its earlier one. */
+    synchronized void save() {
+        if (isRunning() || database.isClosed() || fits(Family.META, Family.VALUES, Family.ROWS)) {
+            return;
+        }
+        HotRows hot = cache.hotRows();
+        try {
+            if (isDense(hot.keys(), Family.META) || isDense(hot.elements(), Family.ROWS)) {
+                hot.write(hint);
+            }
+        } catch (IOException e) {
+            LOG.warn(
+                    "cannot save the list of hot rows; a restart warms the cache more slowly reason=\"{}\"",
+                    e.toString());
+        }
+    }
+
+    /** Waits for the warm-up to end. The store must be closed. */
+    void close() {
+        Thread running = thread;
+        if (running != null) {
+            ThreadEnd.await(running);
+        }
+    }
+}
