@@ -71,6 +71,7 @@ public final class ReplicaFeeds {
     private volatile long askedTo; // offset of the last GETACK, whose answer covers all earlier data
     private volatile long askedSyncedTo;
     private volatile boolean quiet;
+    private volatile boolean isClosed;
     private long pingedMillis; // confined to the ticking thread
 
     /**
@@ -182,6 +183,10 @@ public final class ReplicaFeeds {
             engine.context().followed();
         }
         feeds.add(feed);
+        if (isClosed) {
+            feed.drop("this node is shutting down");
+            return null;
+        }
         if (!attach(feed, wal)) {
             feed.drop("this primary needs a new epoch");
             return null;
@@ -458,8 +463,9 @@ public final class ReplicaFeeds {
         }
     }
 
-    /** Disconnects all replicas and deletes all checkpoints. */
+    /** Disconnects all replicas, accepts no others, and deletes all checkpoints. */
     public void close() {
+        isClosed = true;
         dropAll("this node is shutting down");
         checkpoints.close();
     }

@@ -27,12 +27,11 @@ import io.cairn.server.replication.check.ReplicaChecks;
 import io.cairn.server.session.Sessions;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.TaskThreads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
@@ -56,7 +55,7 @@ public final class ReplicationService implements AutoCloseable {
     private final LinkNetwork network;
     private final Replication replication;
     private final Failover failover;
-    private final Executor threads;
+    private final TaskThreads snapshots = new TaskThreads("snapshot");
     private final RoleRules rules;
     private final ReplicaCatchUp lastWrites;
     private final ReplicaChecks checks;
@@ -90,7 +89,7 @@ public final class ReplicationService implements AutoCloseable {
         this.engine = engine;
         this.configuration = configuration;
         this.port = port;
-        Executor snapshots = threadPerTask();
+
         ReplicaFeeds feeds = new ReplicaFeeds(engine, this::settings, snapshots);
         replication = new Replication(
                 engine,
@@ -108,7 +107,7 @@ public final class ReplicationService implements AutoCloseable {
         configuration.follow(
                 Directives.MIN_REPLICAS_TO_ACK,
                 value -> replication.leader().require(new EngineSettings(configuration).replicasToAck(value)));
-        threads = snapshots;
+
         failover = new Failover(engine, replication, on -> hold(pause, on), snapshots);
         rules = new RoleRules(engine, replication, configuration);
         lastWrites = new ReplicaCatchUp(
@@ -124,15 +123,6 @@ public final class ReplicationService implements AutoCloseable {
         } else {
             engine.follow();
         }
-    }
-
-    private static Executor threadPerTask() {
-        AtomicInteger number = new AtomicInteger();
-        return task -> {
-            Thread thread = new Thread(task, "snapshot-" + number.incrementAndGet());
-            thread.setDaemon(true);
-            thread.start();
-        };
     }
 
     /** Reads the stored quorum state. Call it before the engine starts its background work. */
@@ -224,7 +214,7 @@ public final class ReplicationService implements AutoCloseable {
         commands.addAll(new PrimaryCommands(
                         engine,
                         replication,
-                        threads,
+                        snapshots,
                         () -> DumpFile.dialect(configuration),
                         counters.replicationOutputBytes)
                 .commands());
@@ -290,5 +280,7 @@ public final class ReplicationService implements AutoCloseable {
         checks.close();
         replication.close();
         network.close();
+        snapshots.awaitAll();
+        replication.feeds().close(); // A checkpoint may have been completed meanwhile.
     }
 }

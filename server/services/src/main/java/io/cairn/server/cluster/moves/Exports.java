@@ -7,6 +7,7 @@ import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.moves.SlotMove.Direction;
 import io.cairn.server.cluster.moves.SlotMove.State;
 import io.cairn.server.command.CommandException;
+import io.cairn.wal.TaskThreads;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
@@ -15,7 +16,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,14 +26,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class Exports implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Exports.class);
-    private static final long END_MILLIS = 10_000;
 
     private final SlotMoves moves;
     private final MovingNode node;
     private final Semaphore snapshots = new Semaphore(1);
     private final Set<Export> running = new HashSet<>(); // guarded by this
-    private final Set<Thread> threads = new HashSet<>(); // guarded by this
-    private long begun; // guarded by this
+    private final TaskThreads threads = new TaskThreads("slots");
     private volatile boolean ends;
 
     Exports(SlotMoves moves, MovingNode node) {
@@ -43,6 +41,9 @@ public final class Exports implements AutoCloseable {
 
     /** CLUSTER MIGRATESLOTS: starts a migration to each of these nodes, or rejects all of them. */
     public synchronized void begin(Map<String, BitSet> slotsByTarget) {
+        if (ends) {
+            throw new CommandException("ERR The server is shutting down");
+        }
         Topology now = node.control().topology();
         if (now.myself().is(NodeFlag.REPLICA)) {
             throw new CommandException("ERR Slot migration can only be used on primary nodes.");
@@ -100,21 +101,13 @@ public final class Exports implements AutoCloseable {
 
     private void begin(SlotMove move, Runnable work) {
         moves.begin(move);
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        work.run();
-                    } catch (RuntimeException | Error e) {
-                        LOG.error("slot migration failed unexpectedly move={}", move, e);
-                    } finally {
-                        synchronized (this) {
-                            threads.remove(Thread.currentThread());
-                        }
-                    }
-                },
-                "slots-" + ++begun);
-        threads.add(thread);
-        thread.start();
+        threads.execute(() -> {
+            try {
+                work.run();
+            } catch (RuntimeException | Error e) {
+                LOG.error("slot migration failed unexpectedly move={}", move, e);
+            }
+        });
     }
 
     private static void require(Topology now, String target, BitSet slots, BitSet moving) {
@@ -155,19 +148,11 @@ public final class Exports implements AutoCloseable {
     /** Cancels all exports at shutdown and waits for their threads. */
     @Override
     public void close() {
-        List<Thread> last;
+
         synchronized (this) {
             ends = true;
             running.forEach(export -> export.cancel(State.CANCELLED, "The server is shutting down"));
-            last = List.copyOf(threads);
         }
-        for (Thread thread : last) {
-            try {
-                TimeUnit.MILLISECONDS.timedJoin(thread, END_MILLIS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                return;
-            }
-        }
+        threads.awaitAll();
     }
 }

@@ -19,6 +19,7 @@ import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.session.Session;
+import io.cairn.wal.ThreadEnd;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.Set;
@@ -317,12 +318,6 @@ public final class Imports implements AutoCloseable {
     public void close() {
         ends = true;
         thread.shutdownNow();
-        try {
-            if (!thread.awaitTermination(10, TimeUnit.SECONDS)) {
-                LOG.warn("a slot import is still in progress at shutdown");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        ThreadEnd.atShutdown("slot-imports", thread::awaitTermination);
     }
 }

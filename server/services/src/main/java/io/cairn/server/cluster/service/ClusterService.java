@@ -28,6 +28,7 @@ import io.cairn.server.pubsub.Broker;
 import io.cairn.server.pubsub.Message;
 import io.cairn.server.session.Topic;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.ThreadEnd;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -443,13 +444,9 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             role.shutdownNow(); // The queued tasks need the data.
         }
         role.shutdown();
+        ThreadEnd.atShutdown("cluster-role", role::awaitTermination);
         try {
-            if (!role.awaitTermination(10, TimeUnit.SECONDS)) {
-                LOG.warn("a role change is still in progress at shutdown");
-            }
             file.close();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         } catch (IOException e) {
             LOG.warn("could not close the cluster config file", e);
         }

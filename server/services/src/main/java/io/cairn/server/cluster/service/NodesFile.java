@@ -1,6 +1,7 @@
 package io.cairn.server.cluster.service;
 
 import io.cairn.server.config.ConfigText;
+import io.cairn.wal.ThreadEnd;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -215,11 +216,7 @@ final class NodesFile implements AutoCloseable {
             isClosed = true;
             notifyAll();
         }
-        try {
-            writer.join();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        ThreadEnd.await(writer);
         latest.close();
         lock.close();
     }

@@ -1,0 +1,53 @@
+package io.cairn.wal;
+
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.Executor;
+
+/**
+ * Runs each task on a new thread, and lets a shutdown wait for them. They are never interrupted, which would close the
+ * file channels that they use.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class TaskThreads implements Executor {
+    private final String role;
+    private final Set<Thread> running = new HashSet<>(); // guarded by this
+    private long started; // guarded by this
+
+    /** Creates an executor whose threads are named {@code role-N}. */
+    public TaskThreads(String role) {
+        this.role = role;
+    }
+
+    @Override
+    public synchronized void execute(Runnable task) {
+        Thread thread = new Thread(() -> run(task), role + "-" + ++started);
+        thread.setDaemon(true);
+        thread.start();
+        running.add(thread);
+    }
+
+    private void run(Runnable task) {
+        try {
+            task.run();
+        } finally {
+            synchronized (this) {
+                running.remove(Thread.currentThread());
+                notifyAll();
+            }
+        }
+    }
+
+    /** Waits until no task is running, including those that other tasks start; see {@link ThreadEnd#atShutdown}. */
+    public void awaitAll() {
+        ThreadEnd.atShutdown(role, (timeout, unit) -> {
+            synchronized (this) {
+                if (!running.isEmpty()) {
+                    unit.timedWait(this, timeout);
+                }
+                return running.isEmpty();
+            }
+        });
+    }
+}
