@@ -78,6 +78,14 @@ final class Candidacy {
                 .orElse(null);
     }
 
+    /** Whether a node is known only by a report from before this election, since which its WAL may have grown. */
+    boolean hasOutdatedReport() {
+        return contacts.values().stream()
+                .anyMatch(contact -> contact.address() == null
+                        && epoch.isAfter(contact.report().fence())
+                        && !contact.report().node().equals(epoch.node()));
+    }
+
     /** The most advanced node that is ahead of this one and satisfies a condition, or null. */
     @Nullable
     Report ahead(Predicate<Report> condition) {

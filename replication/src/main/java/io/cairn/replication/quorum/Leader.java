@@ -97,7 +97,7 @@ public final class Leader {
     /** How long a primary lets another candidate proceed before it takes a later epoch. */
     private static final long OUTBID_MILLIS = 1000;
 
-    /** How long an override waits for a node that is known to be ahead, but is not connected. */
+    /** How long an override waits for a node that is known to be running, but is not connected. */
     private static final long DONOR_MILLIS = 5000;
 
     private final Voter voter;
@@ -244,6 +244,7 @@ public final class Leader {
     /** Makes this node part of a cluster, which tells whether a node was forgotten or has moved to another shard. */
     public synchronized void departed(Predicate<String> hasLeftShard) {
         reconfiguration.departed(hasLeftShard);
+        voter.departed(hasLeftShard);
     }
 
     /** Called when the node starts as a primary or is promoted. */
@@ -558,6 +559,9 @@ public final class Leader {
         Report donor = running.ahead(report -> mayWait || running.addressOf(report) != null);
         if (donor != null) {
             fetch(running, donor);
+            return;
+        }
+        if (mayWait && running.hasOutdatedReport()) {
             return;
         }
         LOG.warn(

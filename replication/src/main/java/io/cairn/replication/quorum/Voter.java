@@ -1,6 +1,7 @@
 package io.cairn.replication.quorum;
 
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,6 +62,7 @@ public final class Voter {
     private volatile @Nullable String relative; // the address of a primary in no group that shares this node's history
     private volatile boolean isChained;
     private volatile boolean isLeaving;
+    private volatile Predicate<String> isOutsideShard = id -> false;
 
     /** @param stored the state that the node last saved, marked if the WAL may have lost its tail since */
     public Voter(LocalNode node, VoterState stored) {
@@ -206,7 +208,8 @@ public final class Voter {
             return Decision.REFUSE;
         }
         upstream = Upstream.UNKNOWN;
-        VoterState joined = isSameGroup ? in(group) : VoterState.NONE.in(group).withShard(node.shard());
+        VoterState joined =
+                isSameGroup ? with(group, other) : VoterState.NONE.in(group).withShard(node.shard());
         if (role == Greeting.Role.CANDIDATE) {
             return promise(joined, other);
         }
@@ -265,7 +268,7 @@ public final class Voter {
         if (group == null || announced == null || primary.node().equals(node.id())) {
             return false;
         }
-        VoterState joined = in(group);
+        VoterState joined = with(group, primary);
         if (joined.fence().isAfter(announced.epoch())) {
             return false;
         }
@@ -304,6 +307,15 @@ public final class Voter {
 
     private VoterState in(String group) {
         return state.in(group).withShard(node.shard());
+    }
+
+    /** A replica that has just moved to another shard can still hear from its former primary. */
+    private VoterState with(String group, Report peer) {
+        return group.equals(state.group()) && isOutsideShard.test(peer.node()) ? state : in(group);
+    }
+
+    void departed(Predicate<String> hasLeftShard) {
+        isOutsideShard = hasLeftShard;
     }
 
     private boolean change(VoterState next) {

@@ -317,6 +317,14 @@ public final class ClusterMachine {
         Header header = message.header();
         Member sender = members.find(header.sender());
         if (sender != null && sender != members.myself()) {
+            if (!link.isOutgoing && !mayUseId(link, sender, header)) {
+                link.close();
+                settle(false);
+                return;
+            }
+            if (hasForgottenEpoch(sender, header)) {
+                return;
+            }
             heard(link, sender, header);
             if (!(message instanceof ShardState)) { // These are so frequent that they would hide a broken link.
                 sender.heardMillis = ports.nowMillis();
@@ -328,6 +336,45 @@ public final class ClusterMachine {
             handle(sender, message);
         }
         settle(false);
+    }
+
+    /**
+     * Returns whether the process on an inbound link counts as the sender. A process at another address does so only once
+     * the connected one has failed to answer a ping. A copy of a running node therefore never reaches a majority.
+     */
+    private boolean mayUseId(Link link, Member sender, Header header) {
+        Link first = sender.inbound;
+        if (link == first) {
+            if (link.contestedMillis != 0 && !link.hasCopy) {
+                link.hasCopy = true;
+                LOG.warn(
+                        "two running processes have one node ID, and only the first one counts; run CLUSTER RESET HARD on the copy node={}",
+                        sender);
+            }
+            link.contestedMillis = 0;
+            return true;
+        }
+        Wire wire = link.wire();
+        link.origin = (wire == null ? "" : wire.remoteIp()) + "@" + header.busPort();
+        if (first == null || first.isClosed() || first.origin.equals(link.origin)) {
+            return true;
+        }
+        if (first.contestedMillis == 0) {
+            first.contestedMillis = ports.nowMillis();
+            messenger.heartbeat(first, BusMessage.Type.PING);
+        }
+        return ports.nowMillis() - first.contestedMillis > ports.settings().timeoutMillis() / 2;
+    }
+
+    /**
+     * Returns whether a primary reports an earlier config epoch than it has had, as it does with a restored
+     * {@code nodes.conf}. It no longer knows its role and its slots, so it is ignored until a replica has replaced it.
+     */
+    private boolean hasForgottenEpoch(Member sender, Header header) {
+        return header.configEpoch() < sender.configEpoch()
+                && sender.isVoter()
+                && members.replicasOf(sender).stream()
+                        .anyMatch(replica -> !replica.isFailing() && !replica.is(NodeFlag.NO_FAILOVER));
     }
 
     private void heard(Link link, Member sender, Header header) {

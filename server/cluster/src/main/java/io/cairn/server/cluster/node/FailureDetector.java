@@ -137,6 +137,9 @@ final class FailureDetector {
             pingOldestOfSome();
         }
         for (Member member : members.others()) {
+            if (member.is(NodeFlag.NO_ADDRESS) && member.isVoter() && now - member.heardMillis > timeout) {
+                suspect(member); // It cannot be pinged, because another node has its address, but it needs a successor.
+            }
             if (member.is(NodeFlag.HANDSHAKE) || member.is(NodeFlag.NO_ADDRESS)) {
                 continue;
             }

@@ -160,6 +160,9 @@ final class Heartbeats {
     private void role(Member sender, Header header) {
         String primaryId = header.primary();
         if (primaryId == null) {
+            if (sender.isReplica()) {
+                sender.configEpoch(header.configEpoch()); // nodes.conf lists a replica with the epoch of its primary.
+            }
             sender.bePrimary();
             return;
         }

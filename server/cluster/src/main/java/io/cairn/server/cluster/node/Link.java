@@ -15,6 +15,15 @@ public final class Link {
     @Nullable
     Member member;
 
+    /** On an inbound link, the address and bus port of the process that opened it. */
+    String origin = "";
+
+    /** On an inbound link, since when another process has claimed the peer's ID without a reply from the peer; or 0. */
+    long contestedMillis;
+
+    /** Whether the peer has been found to have a copy. */
+    boolean hasCopy;
+
     private @Nullable Wire wire;
     private boolean isClosed;
 

@@ -247,12 +247,12 @@ final class Messenger {
         Set<Member> chosen = new LinkedHashSet<>();
         List<Member> known = new ArrayList<>();
         for (Member member : members.others()) {
-            if (member == to || member.is(NodeFlag.HANDSHAKE) || member.is(NodeFlag.NO_ADDRESS)) {
+            if (member == to || member.is(NodeFlag.HANDSHAKE)) {
                 continue;
             }
             if (member.is(NodeFlag.SUSPECTED)) {
                 chosen.add(member);
-            } else if (member.link != null || !member.slots.isEmpty()) {
+            } else if (!member.is(NodeFlag.NO_ADDRESS) && (member.link != null || !member.slots.isEmpty())) {
                 known.add(member);
             }
         }

@@ -83,10 +83,20 @@ final class SlotClaims {
         }
         boolean isReplaced = slots.equals(taken);
         if (myPrimary.slots.isEmpty() && (isReplaced || ports.settings().replicasMigrate())) {
-            role.follow(by);
+            role.follow(successor(myPrimary, by));
         } else if (members.myself().isPrimary()) {
             members.lost.or(taken);
         }
+    }
+
+    /** A node with an outdated view can lose its last slots to another shard, although its own has a new primary. */
+    private Member successor(Member former, Member lastTaker) {
+        return lastTaker.shard().equals(former.shard())
+                ? lastTaker
+                : members.others().stream()
+                        .filter(member -> member.isVoter() && member.shard().equals(former.shard()))
+                        .findFirst()
+                        .orElse(lastTaker);
     }
 
     /**

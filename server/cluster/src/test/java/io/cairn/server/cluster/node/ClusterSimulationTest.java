@@ -9,6 +9,7 @@ import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
+import io.cairn.server.cluster.node.OperatorEvents.Event;
 import io.cairn.wal.simulation.Seeded;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -16,6 +17,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Simulates up to twelve nodes with network partitions, crashes, lost WAL tails, slow or stuck disks, process stalls,
@@ -23,9 +26,12 @@ import org.junit.jupiter.api.Test;
  * sent (the simulated nodes assert this), that no node voted twice in an epoch, and that a primary in a minority
  * partition accepts no writes. Once the faults stop, the cluster must recover: all nodes agree on the owner of each
  * slot, and only that owner accepts writes.
+ *
+ * <p>With {@code min-replicas-to-ack}, random sequences of {@link OperatorEvents} must also lose no committed write.
  */
 class ClusterSimulationTest {
     private static final int STEPS = 25;
+    private static final int EVENTS = 4;
     private static final int GRACE_MILLIS = 600;
     private static final int HEALING_MILLIS = 60_000;
 
@@ -51,6 +57,48 @@ class ClusterSimulationTest {
         world.restore();
         world.run(HEALING_MILLIS, () -> watch(world));
         world.requireWell();
+    }
+
+    /** Random faults and slot migrations make the backups outdated, and strike again while an event has its effects. */
+    @Seeded(runs = 5, longRuns = 300)
+    void operatorEventsLoseNoCommittedWrite(long seed) {
+        Random random = new Random(seed);
+        SimulatedCluster cluster = SimulatedCluster.random(random);
+        OperatorEvents events = new OperatorEvents(cluster);
+        for (int round = 0; round < EVENTS; round++) {
+            for (int faults = random.nextInt(4); faults > 0; faults--) {
+                cluster.step(random);
+                cluster.run(random.nextInt(3_000));
+            }
+            if (random.nextInt(3) == 0) {
+                events.backUp();
+            }
+            if (random.nextBoolean()) {
+                events.reshard();
+            }
+            cluster.recover();
+            SimulatedNode node = cluster.world.any();
+            Event event = Event.values()[random.nextInt(Event.values().length)];
+            node = random.nextBoolean() ? node : cluster.primaryOf(node);
+
+            events.apply(event, node);
+            cluster.recover();
+        }
+    }
+
+    /** The node has been promoted and has exchanged slots since the copies were taken. */
+    @ParameterizedTest
+    @EnumSource(names = {"REPLACED", "RESTORED", "CLONED", "OUTDATED_CLUSTER_CONFIGURATION"})
+    void aShardSurvivesAnEventOnItsPrimary(Event event) {
+        SimulatedCluster cluster = new SimulatedCluster(new Random(1), 3, 1, 1);
+        OperatorEvents events = new OperatorEvents(cluster);
+        SimulatedNode node = cluster.world.nodes.get(3);
+        assertNull(SimulatedWorld.run(node, operator -> operator.failover(Failover.COORDINATED)));
+        cluster.await("the replica takes over", () -> isPrimary(node));
+        events.reshard();
+        cluster.recover();
+        events.apply(event, node);
+        cluster.recover();
     }
 
     private SimulatedWorld peaceful(long seed, int primaries, int all) {
@@ -355,7 +403,7 @@ class ClusterSimulationTest {
         world.requireWell();
     }
 
-    /** Such a node never fails, since nobody asks it any more. */
+    /** Such a node has no slots and no address, so it is never marked as failed. */
     @Seeded(runs = 5)
     void aTargetThatIsAnotherNodeNowCanBeForgotten(long seed) {
         SimulatedWorld world = peaceful(seed, 3, 4);

@@ -32,6 +32,9 @@ final class SimulatedNode implements NodePorts {
     /** A write of a client. */
     record Write(int slot, long number) {}
 
+    /** A copy of a node's directory. */
+    record Directory(String nodesFile, List<Write> log, VoterState quorum) {}
+
     final int number;
     final TestClock clock;
     final SimulatedReplication replication;
@@ -43,7 +46,7 @@ final class SimulatedNode implements NodePorts {
     private long life;
     private long stoppedUntilMillis;
     private List<Write> log = new ArrayList<>();
-    private @Nullable SimulatedNode source;
+    private String sourceIp = "";
     private boolean isReplica;
     private long copiedMillis;
     private boolean isPaused;
@@ -79,6 +82,9 @@ final class SimulatedNode implements NodePorts {
     /** The value of {@code cluster-replica-no-failover}. */
     boolean neverFailsOver;
 
+    /** Whether the configuration file lacks {@code min-replicas-to-ack}. */
+    boolean hasOutdatedConfiguration;
+
     /** Whether a data file is corrupt. */
     boolean isCorrupt;
 
@@ -108,7 +114,7 @@ final class SimulatedNode implements NodePorts {
             throw new AssertionError(saved, e);
         }
         isReplica = members.myself().isReplica();
-        source = null;
+        sourceIp = "";
         topology = members.topology();
         replication.start();
         machine = new ClusterMachine(members, this, next -> topology = next);
@@ -152,11 +158,25 @@ final class SimulatedNode implements NodePorts {
         copiedMillis = 0;
     }
 
+    /** Copies the directory while the node keeps running. */
+    Directory backUp() {
+        return new Directory(saved, List.copyOf(log), replication.stored());
+    }
+
+    /** Stops the node and replaces its directory. */
+    void restore(Directory copy) {
+        crash();
+        saved = copy.nodesFile();
+        log = new ArrayList<>(copy.log());
+        replication.restore(copy.quorum());
+    }
+
     /** Replaces the node with a new and empty one at the same address. */
     void replace() {
         crash();
         saved = "";
-        replication.erase();
+        log.clear();
+        replication.restore(VoterState.NONE);
         restart(0);
     }
 
@@ -246,7 +266,7 @@ final class SimulatedNode implements NodePorts {
     }
 
     private void copy() {
-        SimulatedNode from = source;
+        SimulatedNode from = world.at(sourceIp);
         if (isSynchronous()) {
             if (!isLoading && stuckSinceMillis == 0) {
                 replication.tick(from);
@@ -343,10 +363,10 @@ final class SimulatedNode implements NodePorts {
 
     @Override
     public void connect(Link link, String ip, int busPort) {
-        world.nodes.stream()
-                .filter(node -> node.ip().equals(ip))
-                .findFirst()
-                .ifPresent(node -> world.new Connection(this, link, node));
+        SimulatedNode node = world.at(ip);
+        if (node != null) {
+            world.new Connection(this, link, node);
+        }
     }
 
     @Override
@@ -434,10 +454,7 @@ final class SimulatedNode implements NodePorts {
             if (change == roleChanges) {
                 isReplica = true;
                 replication.follow();
-                source = world.nodes.stream()
-                        .filter(node -> node.ip().equals(ip))
-                        .findFirst()
-                        .orElse(null);
+                sourceIp = ip;
             }
         });
     }
@@ -448,7 +465,7 @@ final class SimulatedNode implements NodePorts {
         later(world.random.nextInt(50), true, () -> {
             if (change == roleChanges) {
                 isReplica = false;
-                source = null;
+                sourceIp = "";
                 if (isSynchronous()) {
                     replication.promote(promotion);
                 }

@@ -70,7 +70,7 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
         voter = new Voter(this, stored);
         leader = new Leader(voter, this);
         leader.departed(id -> node.topology().isOutsideShard(id));
-        leader.require(world.acks);
+        leader.require(configuredAcks());
         link = null;
         committed = 0;
     }
@@ -83,11 +83,18 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
         stored = stored.withLostTail();
     }
 
-    /** Empties the data directory of a node that is down. */
-    void erase() {
-        node.log().clear();
-        synced = 0;
-        stored = VoterState.NONE;
+    private int configuredAcks() {
+        return node.hasOutdatedConfiguration ? 0 : world.acks;
+    }
+
+    VoterState stored() {
+        return stored;
+    }
+
+    /** Replaces the stored state of a node that is down, after its log has been replaced. */
+    void restore(VoterState state) {
+        synced = node.log().size();
+        stored = state;
     }
 
     void follow() {
@@ -111,7 +118,7 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
     }
 
     boolean mayLackCommittedWrites() {
-        return voter.mayLackCommittedWrites(world.acks, link != null);
+        return voter.mayLackCommittedWrites(configuredAcks(), link != null);
     }
 
     boolean isAvailable() {
@@ -141,7 +148,8 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
         }
         leader.tick();
         Feed feed = link;
-        if (feed != null && (feed.isClosed || feed.leader != feed.primary.replication.leader)) {
+        if (feed != null
+                && (feed.isClosed || feed.primary != source || feed.leader != feed.primary.replication.leader)) {
             disconnect();
         } else if (source != null && source.isServing() && world.reach(node, source)) {
             if (feed != null) {
@@ -300,12 +308,14 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
     @Override
     public void fetch(Report donor, Address address) {
         Leader asking = leader;
-        SimulatedNode from = world.nodes.get(address.port());
+        SimulatedNode from = world.at(address.host());
         node.later(world.random.nextInt(200), () -> {
             if (asking.status().phase() != Leader.Phase.FETCHING) {
                 return;
             }
-            Report copied = from.isServing() && world.reach(node, from) ? from.replication.voter.report() : null;
+            Report copied = from != null && from.isServing() && world.reach(node, from)
+                    ? from.replication.voter.report()
+                    : null;
             if (copied == null || !copied.node().equals(donor.node()) || !copied.isAheadOf(voter.report())) {
                 asking.fetched(donor.node(), null);
                 return;

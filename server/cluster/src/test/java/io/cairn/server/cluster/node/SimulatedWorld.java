@@ -90,13 +90,24 @@ final class SimulatedWorld {
         return nodes.get(random.nextInt(nodes.size()));
     }
 
+    /** Returns the node at an address, or null. */
+    @Nullable
+    SimulatedNode at(String ip) {
+        for (SimulatedNode node : nodes) {
+            if (node.ip().equals(ip)) {
+                return node;
+            }
+        }
+        return null;
+    }
+
     boolean reach(SimulatedNode one, SimulatedNode other) {
         return sides[one.number] == sides[other.number]
                 && (blocked.isEmpty() || !blocked.contains(List.of(one.number, other.number)));
     }
 
     void heal() {
-        sides = new int[nodes.size()];
+        sides = new int[nodes.size() + 1]; // with room for a clone
         blocked.clear();
     }
 
