@@ -55,7 +55,7 @@ public final class Failover {
     /**
      * The arguments of FAILOVER.
      *
-     * @param host the target replica, or null for the first one that catches up
+     * @param host the target replica, or null for the first one that catches up and is not corrupt
      * @param port the target's port
      * @param isForced whether the target takes over after the timeout even if it has not caught up
      * @param timeoutMillis how long to wait for the target; 0 means no timeout
@@ -145,7 +145,7 @@ public final class Failover {
         }
         for (ReplicaFeed feed : replication.feeds().all()) {
             boolean isTarget = request.host() == null
-                    ? !committed.isActive() || feed.eligibility() == Eligibility.ELIGIBLE
+                    ? !feed.isCorrupt() && (!committed.isActive() || feed.eligibility() == Eligibility.ELIGIBLE)
                     : feed.isAt(request.host(), request.port());
             if (isTarget
                     && feed.hello().canTakeOver()

@@ -63,6 +63,7 @@ public final class ReplicaFeed {
     private volatile long acknowledged;
     private volatile long synced = -1;
     private volatile boolean hasReportedOffset; // whether the replica itself reported the acknowledged offset
+    private volatile boolean isCorrupt;
     private volatile long lastReceivedMillis;
     private long sentPosition; // WAL position up to which data was queued for sending
     private volatile @Nullable SnapshotSender sender;
@@ -110,6 +111,11 @@ public final class ReplicaFeed {
     /** Whether the replica has reported that it synced everything up to the offset to disk. */
     boolean hasSynced(long offset) {
         return synced >= offset;
+    }
+
+    /** Whether the replica has reported a corrupt data file. */
+    public boolean isCorrupt() {
+        return isCorrupt;
     }
 
     /** The monotonic time of the last message from the replica. */
@@ -250,15 +256,13 @@ public final class ReplicaFeed {
 
     // ---- online
 
-    /**
-     * Handles {@code REPLCONF ACK offset [FACK syncedOffset]}.
-     *
-     * @param syncedOffset offset up to which the replica has synced the stream, or -1 if it does not report one
-     */
-    public void onAck(long offset, long syncedOffset, long nowMillis) {
+    /** Handles {@code REPLCONF ACK}. */
+    public void onAck(Acknowledgement ack, long nowMillis) {
+        long offset = ack.applied();
         onKeepalive(nowMillis);
+        isCorrupt = ack.isCorrupt();
         hasReportedOffset = true;
-        synced = Math.max(synced, syncedOffset);
+        synced = Math.max(synced, ack.synced());
         if (offset > acknowledged) {
             acknowledged = offset;
             Pin held = pin;

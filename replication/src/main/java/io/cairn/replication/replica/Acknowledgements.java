@@ -5,14 +5,17 @@ import io.cairn.wal.GroupSync;
 import io.cairn.wal.Subscription;
 import io.cairn.wal.Wal;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 
 /**
  * Builds the messages in which a replica reports how much of the stream it has applied and synced to disk.
  *
- * <p>The format is {@code REPLCONF ACK applied FACK synced}. FACK serves WAITAOF and is ignored by primaries older than
- * Redis 7.2. An acknowledgement is sent every second, on request, and after a sync makes more data durable, so that
+ * <p>The format is {@code REPLCONF ACK applied [FACK synced] [CORRUPT 1]}. FACK serves WAITAOF and is ignored by
+ * primaries older than Redis 7.2. Only a Cairn primary is sent the options after it.
+ * An acknowledgement is sent every second, on request, and after a sync makes more data durable, so that
  * waiting clients need not wait for the next period.
  *
  * <p><i>Confined to the link's thread.</i>
@@ -23,15 +26,18 @@ final class Acknowledgements {
     private final Engine engine;
     private long lastSentMillis;
     private long lastSentSynced;
+    private boolean lastSentCorrupt;
     private boolean hidesOffset;
+    private boolean isToCairn;
 
     Acknowledgements(Engine engine) {
         this.engine = engine;
     }
 
-    /** See {@link Handshake#hidesOffset}. */
-    void hideOffset(boolean on) {
-        hidesOffset = on;
+    /** Adapts the messages to the primary of a completed handshake. */
+    void connected(Handshake handshake) {
+        hidesOffset = handshake.hidesOffset();
+        isToCairn = handshake.reply() != null;
     }
 
     /** Whether the periodic message to the primary is due. */
@@ -39,9 +45,11 @@ final class Acknowledgements {
         return nowMillis - lastSentMillis >= PERIOD_MILLIS;
     }
 
-    /** Whether the periodic message is due, or more data was synced since the last one. */
+    /** Whether the periodic message is due, or there is news since the last one. */
     boolean shouldSend(long nowMillis) {
-        return isDue(nowMillis) || synced(engine.applied()) > lastSentSynced;
+        return isDue(nowMillis)
+                || synced(engine.applied()) > lastSentSynced
+                || isToCairn && isCorrupt() != lastSentCorrupt;
     }
 
     /** Returns a newline, which tells the primary that this node is busy but alive. */
@@ -54,10 +62,19 @@ final class Acknowledgements {
     ByteBuffer of(long applied, long nowMillis) {
         lastSentMillis = nowMillis;
         lastSentSynced = synced(applied);
-        String ack = Long.toString(hidesOffset ? 0 : applied);
-        return lastSentSynced < 0 || hidesOffset
-                ? Handshake.command("REPLCONF", "ACK", ack)
-                : Handshake.command("REPLCONF", "ACK", ack, "FACK", Long.toString(lastSentSynced));
+        lastSentCorrupt = isCorrupt();
+        List<String> words = new ArrayList<>(List.of("REPLCONF", "ACK", Long.toString(hidesOffset ? 0 : applied)));
+        if (lastSentSynced >= 0 && !hidesOffset) {
+            words.addAll(List.of("FACK", Long.toString(lastSentSynced)));
+        }
+        if (isToCairn && lastSentCorrupt) {
+            words.addAll(List.of("CORRUPT", "1"));
+        }
+        return Handshake.command(words.toArray(String[]::new));
+    }
+
+    private boolean isCorrupt() {
+        return !engine.keyspace().store().corruption().files().isEmpty();
     }
 
     /**

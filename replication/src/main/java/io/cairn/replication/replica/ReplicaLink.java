@@ -517,7 +517,7 @@ public final class ReplicaLink {
                     return;
                 }
                 primaryIds = currentHandshake.primaryIds();
-                acknowledgements.hideOffset(currentHandshake.hidesOffset());
+                acknowledgements.connected(currentHandshake);
                 long commonOffset =
                         !resync.mayRewind() || engine.wal() == null ? -1 : currentHandshake.divergenceOffset();
                 if (commonOffset >= 0) {

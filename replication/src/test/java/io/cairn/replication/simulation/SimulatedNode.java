@@ -17,6 +17,7 @@ import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.Replication;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.primary.Acknowledgement;
 import io.cairn.replication.primary.FeedQuorum;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.primary.ReplicaFeeds;
@@ -460,7 +461,7 @@ final class SimulatedNode {
                 }
                 reply(hello.formerIds() && !knew ? "+OK " + replication.feeds().ids() + "\r\n" : "+OK\r\n");
             } else {
-                feed.onAck(Long.parseLong(first), -1, world.millis());
+                feed.onAck(Acknowledgement.parse(args), world.millis());
             }
         }
 

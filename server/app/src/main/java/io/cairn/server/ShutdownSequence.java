@@ -76,7 +76,9 @@ final class ShutdownSequence {
         if (cluster != null
                 && parts.engine().context().primary()
                 && Succession.name(
-                        cluster.control(), new CommandBatch(parts.engine().context(), true))) {
+                        cluster.control(),
+                        parts.replication().replication().feeds().all(),
+                        new CommandBatch(parts.engine().context(), true))) {
             parts.replication().lastWrites().awaitOne();
         }
     }

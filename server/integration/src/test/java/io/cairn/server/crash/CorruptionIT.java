@@ -134,6 +134,37 @@ final class CorruptionIT {
         }
     }
 
+    @Test
+    void failoverChoosesAnIntactReplica() throws IOException {
+        try (RunningServer primary = RunningServer.start();
+                RespClient writer = new RespClient(primary.port())) {
+            List<String> values = fill(writer);
+            String[] options = {"--dir", directory.toString(), "--replicaof", "127.0.0.1 " + primary.port()};
+            try (RunningServer replica = RunningServer.start(options);
+                    RespClient client = new RespClient(replica.port())) {
+                Await.awaitInStep(writer, client);
+            }
+            corrupt(directory, ".sst", values.get(500));
+            try (RunningServer corrupt = RunningServer.start(options);
+                    RespClient first = new RespClient(corrupt.port())) {
+                assertTrue(first.call("GET", key(500)) instanceof RespClient.Failure);
+                Await.awaitText(",corrupt=1", () -> writer.text("INFO", "replication"));
+                assertTrue(String.valueOf(writer.call("FAILOVER")).contains("only replicas with corrupt data"));
+                try (RunningServer intact = RunningServer.start("--replicaof", "127.0.0.1 " + primary.port());
+                        RespClient second = new RespClient(intact.port())) {
+                    Await.awaitInStep(writer, second);
+                    writer.succeed("SET", "last", "v");
+                    assertEquals(2L, writer.succeed("WAIT", 2, 0));
+                    writer.succeed("FAILOVER");
+                    Await.awaitInfo(writer, "role:slave");
+                    assertEquals(
+                            Integer.toString(intact.port()),
+                            Await.field(writer.text("INFO", "replication"), "master_port"));
+                }
+            }
+        }
+    }
+
     private static String priority(RespClient replica) throws IOException {
         return Await.field(replica.text("INFO", "replication"), "slave_priority");
     }

@@ -70,6 +70,9 @@ final class FailoverCommand {
         }
         if (host != null) {
             requireOnline(replicas, host, request.port());
+        } else if (replicas.stream().allMatch(ReplicaFeed::isCorrupt)) {
+            throw new CommandException(
+                    "ERR FAILOVER found only replicas with corrupt data. Repair one, or name it with TO.");
         }
         failover.begin(request);
         return Reply.OK;

@@ -2,6 +2,7 @@ package io.cairn.server.replication;
 
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
+import io.cairn.replication.primary.Acknowledgement;
 import io.cairn.replication.primary.FeedQuorum;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.server.command.Numbers;
@@ -69,11 +70,7 @@ final class FeedInput extends ChannelInboundHandlerAdapter {
         } else if (quorum != null && option.equals("report")) {
             quorum.onReport(new String(args[2], StandardCharsets.US_ASCII));
         } else if (option.equals("ack")) {
-            boolean reportsSynced = args.length >= 5 && word(args[3]).equals("fack");
-            feed.onAck(
-                    Numbers.parseLongOr(args[2], -1),
-                    reportsSynced ? Numbers.parseLongOr(args[4], -1) : -1,
-                    clock.monotonicMillis());
+            feed.onAck(Acknowledgement.parse(args), clock.monotonicMillis());
         }
     }
 

@@ -188,7 +188,7 @@ final class ReplicationInfo {
             ReplicaFeed feed = feeds.get(i);
             fields.add(
                     "slave" + i,
-                    withProgress(
+                    withState(
                             feed,
                             quorum.replica(
                                     feed,
@@ -208,8 +208,11 @@ final class ReplicationInfo {
         }
     }
 
-    private static InfoValues withProgress(ReplicaFeed feed, InfoValues replica) {
+    private static InfoValues withState(ReplicaFeed feed, InfoValues replica) {
         SyncProgress progress = feed.progress();
+        if (feed.isCorrupt()) {
+            replica.add("corrupt", 1);
+        }
         return progress == null
                 ? replica
                 : replica.add("sync_perc", InfoValues.decimal(progress.percent(), 2))

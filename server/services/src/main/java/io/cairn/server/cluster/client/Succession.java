@@ -4,6 +4,7 @@ import static io.cairn.server.command.Flag.ADMIN;
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.Liveness;
@@ -11,6 +12,7 @@ import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Reply;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -50,15 +52,19 @@ public final class Succession {
                 .flags(ADMIN);
     }
 
-    /** Names the replica with the highest offset as the successor. Returns false if no replica is eligible. */
-    public static boolean name(ClusterControl control, CommandBatch batch) {
+    /**
+     * Names the replica with the highest offset as the successor, and a corrupt one only as the last resort. Returns false
+     * if no replica is eligible.
+     */
+    public static boolean name(ClusterControl control, List<ReplicaFeed> feeds, CommandBatch batch) {
         Map<String, Liveness> liveness = control.liveness();
         String myself = control.topology().myself().id();
         Optional<ClusterNode> next = control.topology().nodes().stream()
                 .filter(node -> myself.equals(node.primaryId()))
                 .filter(node -> !node.is(NodeFlag.FAILED) && !node.is(NodeFlag.NO_FAILOVER))
-                .max(Comparator.comparingLong(node -> offset(liveness.get(node.id()))))
-                .filter(node -> offset(liveness.get(node.id())) >= 0);
+                .filter(node -> offset(liveness.get(node.id())) >= 0)
+                .max(Comparator.comparing((ClusterNode node) -> !isCorrupt(node, feeds))
+                        .thenComparingLong(node -> offset(liveness.get(node.id()))));
         next.ifPresent(node -> {
             batch.begin();
             batch.logOutOfBand(
@@ -66,6 +72,14 @@ public final class Succession {
             batch.commit();
         });
         return next.isPresent();
+    }
+
+    private static boolean isCorrupt(ClusterNode node, List<ReplicaFeed> feeds) {
+        return feeds.stream()
+                .filter(ReplicaFeed::isCorrupt)
+                .map(feed -> feed.hello().greeting())
+                .anyMatch(
+                        greeting -> greeting != null && greeting.report().node().equals(node.id()));
     }
 
     /** Returns the node's replication offset, or -1 if it is unreachable. */

@@ -1,0 +1,35 @@
+package io.cairn.replication.primary;
+
+import io.cairn.server.command.Numbers;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+
+/**
+ * A replica's message {@code REPLCONF ACK applied [option value ...]}. Unknown options are ignored.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param applied the offset that the replica has applied, or -1 if it is not a number
+ * @param synced the offset up to which it has also synced its WAL, or -1 if it does not report that
+ * @param isCorrupt whether it has a corrupt data file
+ */
+public record Acknowledgement(long applied, long synced, boolean isCorrupt) {
+    private static final int OFFSET_AT = 2;
+
+    /** Parses the arguments of the command, of which there are at least three. */
+    public static Acknowledgement parse(byte[][] args) {
+        return new Acknowledgement(
+                Numbers.parseLongOr(args[OFFSET_AT], -1), option(args, "fack"), option(args, "corrupt") == 1);
+    }
+
+    private static long option(byte[][] args, String name) {
+        for (int i = OFFSET_AT + 1; i + 1 < args.length; i += 2) {
+            if (new String(args[i], StandardCharsets.US_ASCII)
+                    .toLowerCase(Locale.ROOT)
+                    .equals(name)) {
+                return Numbers.parseLongOr(args[i + 1], -1);
+            }
+        }
+        return -1;
+    }
+}
