@@ -39,6 +39,7 @@ class GoBackTest {
     Path path;
 
     private final SimpleCommands commands = new SimpleCommands();
+    private final TestClock clock = TestClock.stopped(1_000_000);
 
     private Engine open(Path directory, boolean memory, StepObserver steps) throws IOException {
         EngineOptions options = new EngineOptions(
@@ -50,7 +51,7 @@ class GoBackTest {
                 RocksOptions.small(),
                 1 << 20,
                 0,
-                TestClock.stopped(1_000_000),
+                clock,
                 EngineOptions::randomId,
                 Limits.DEFAULT);
         return Engine.open(memory ? options.inMemory(true) : options, commands, SnapshotSource.NONE, steps);
@@ -128,6 +129,24 @@ class GoBackTest {
         try (Engine engine = open(path, memory, StepObserver.NONE)) {
             assertEquals(Map.of("0a", "1", "2b", "2", "1c", "3"), contents(engine));
             assertEquals(List.of(), cutOff(path));
+        }
+    }
+
+    /** They would otherwise retain the SST files of deleted data for as long as nothing is written. */
+    @Test
+    void rollbackPointsAreDeletedAnHourAfterTheReplicasHaveLeft() throws IOException {
+        try (Engine engine = open(path, false, StepObserver.NONE)) {
+            run(engine, 0, "SET", "a", "1");
+            engine.follow();
+            engine.active().maintainRollbackPoints(false);
+            engine.promote();
+            for (int minutes = 0; minutes < 100; minutes += 25) {
+                engine.active().maintainRollbackPoints(false);
+                try (Stream<Path> points = Files.list(path.resolve("gen-000001/rollback"))) {
+                    assertEquals(minutes < 60 ? 1 : 0, points.count());
+                }
+                clock.advance(25 * 60_000);
+            }
         }
     }
 

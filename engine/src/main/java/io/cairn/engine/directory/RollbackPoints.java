@@ -29,12 +29,15 @@ import java.util.stream.Stream;
  *       much WAL to replay, but only once all replicas have reached the previous one. The older checkpoint is therefore
  *       never ahead of the node that is promoted.
  *   <li>There are none while disk space is low, because they retain SST files that compaction has replaced.
+ *   <li>For the same reason, all are deleted when no new one has been created for {@value #MAX_AGE_MINUTES} minutes, as
+ *       happens without writes or after the replicas have left.
  * </ul>
  *
  * <p><i>Guarded by this.</i>
  */
 final class RollbackPoints implements Closeable {
     private static final int PERIOD_SECONDS = 60;
+    private static final int MAX_AGE_MINUTES = 60;
     private static final int MAX_CHECKPOINTS = 2;
 
     private final Path directory;
@@ -114,7 +117,7 @@ final class RollbackPoints implements Closeable {
      */
     void keep(Keyspace keyspace, long from, long reached, EngineOptions options, StepObserver steps)
             throws IOException {
-        dropBefore(from);
+        dropBefore(isOutdated(options.clock().monotonicMillis()) ? Long.MAX_VALUE : from);
         long applied = keyspace.state().offset();
         if (from <= applied
                 && isDue(
@@ -126,6 +129,10 @@ final class RollbackPoints implements Closeable {
             make(keyspace);
             steps.at(Step.AFTER_FLUSH);
         }
+    }
+
+    private synchronized boolean isOutdated(long nowMillis) {
+        return madeMillis != 0 && nowMillis - madeMillis > TimeUnit.MINUTES.toMillis(MAX_AGE_MINUTES);
     }
 
     /** Creates a checkpoint of the current rows. */

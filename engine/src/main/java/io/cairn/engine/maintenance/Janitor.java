@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code janitor} expires and evicts keys.
  *   <li>{@code log-retention} flushes rows, and deletes old WAL segments and expired {@link ReplacedData}.
  *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
- *   <li>{@code idle-compaction} reclaims the space of deleted rows when there are too few writes to do so.
+ *   <li>{@code idle-compaction} reclaims the space of deleted rows when there are too few writes to do so, and rewrites
+ *       SST files that are outdated, tiny or worth recompressing.
  *   <li>{@code scrub} verifies the checksums of all files and keeps track of the corrupt ones.
  * </ul>
  *

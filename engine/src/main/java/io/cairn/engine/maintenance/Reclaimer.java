@@ -12,12 +12,15 @@ import org.slf4j.LoggerFactory;
  * Reclaims the space of deleted rows while the disk is nearly full. RocksDB normally does so during compaction, but
  * compaction is driven by writes and may never run while writes are refused.
  *
- * <p>The compaction runs on its own thread once deletions have paused, and is followed by a pause of equal length.
+ * <p>The compaction runs on its own thread once deletions have paused, or every few seconds while they continue. It is
+ * followed by a pause of equal length.
  *
  * <p><i>Confined to the free-space thread, except for the compaction.</i>
  */
 final class Reclaimer {
     private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
+
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private long seen = -1;
     private long reclaimed = -1;
@@ -29,7 +32,8 @@ final class Reclaimer {
         long offset = keyspace.state().offset();
         boolean paused = offset == seen;
         seen = offset;
-        if (!paused || offset == reclaimed || working || Stopwatch.nanos() - notBeforeNanos < 0) {
+        long overdueNanos = Stopwatch.nanos() - notBeforeNanos;
+        if (offset == reclaimed || working || overdueNanos < (paused ? 0 : PATIENCE_NANOS)) {
             return;
         }
         reclaimed = offset;

@@ -171,8 +171,8 @@ public interface RowStore extends RowView, RowSink {
     default void reclaim(Family family, byte[] from, byte[] to, long minBytes) {}
 
     /**
-     * Frees the disk space of deleted rows that the compactions caused by writes do not reach. One thread calls this
-     * about once per second. It may run a compaction, which takes long.
+     * Frees the disk space of deleted rows that the compactions caused by writes do not reach, and rewrites files
+     * in a better form. One thread calls this about once per second. It may run a compaction, which takes long.
      *
      * @param spareBytes returns the disk space that may be used before writes are refused
      */

@@ -1,5 +1,6 @@
 package io.cairn.engine.maintenance;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -102,6 +104,25 @@ class NearlyFullDiskTest {
             engine.janitor().minFreeBytes(0);
             engine.janitor().tick();
             assertNull(engine.context().writeError());
+        }
+    }
+
+    @Test
+    void compactsAlthoughWritesNeverPause() throws IOException {
+        try (Engine engine = open()) {
+            CommandBatch batch = new CommandBatch(engine.context(), true);
+            run(batch, "SET", "key", "v");
+            engine.keyspace().flush();
+            FreeSpace space = new FreeSpace(engine.context(), engine.options(), () -> 0);
+            space.minFreeBytes(1);
+            for (int i = 0; i < 10_000 && engine.keyspace().store().stats().get("compaction_written_bytes") == 0; i++) {
+                batch.begin(clock.get());
+                batch.logOutOfBand("PING".getBytes(US_ASCII));
+                batch.commit();
+                space.check();
+                LockSupport.parkNanos(10_000_000);
+            }
+            assertTrue(engine.keyspace().store().stats().get("compaction_written_bytes") > 0);
         }
     }
 

@@ -76,6 +76,7 @@ public final class Table {
     private int count;
     private long bytes;
     private int deletions;
+    private int newEntries; // entries whose keys have no row in an older layer
     private int unused; // keeps the prefetching from being optimized away
 
     /** Creates an empty table sized for about {@code keys} keys. */
@@ -109,6 +110,11 @@ public final class Table {
     /** About how many rows of older layers this table deletes. Only the writer may call this. */
     int deletions() {
         return deletions;
+    }
+
+    /** The share of the entries that replace or delete a row of an older layer. Call it after writing has finished. */
+    public double replacingShare() {
+        return (double) (count - newEntries) / Math.max(1, count);
     }
 
     // ---- the writer
@@ -191,6 +197,7 @@ public final class Table {
             }
         }
         deletions += row == RowChanges.DELETED && !hasNoOlderRow ? 1 : 0;
+        newEntries += hasNoOlderRow ? 1 : 0;
         hashes[count] = hash;
         addresses[count++] = records.append(family, hasNoOlderRow ? Records.NEW : 0, namespace, key, row, 0);
         bytes += key.length + (long) row.length;

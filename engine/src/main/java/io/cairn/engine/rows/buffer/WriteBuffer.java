@@ -49,6 +49,7 @@ import org.slf4j.LoggerFactory;
 public final class WriteBuffer {
     private static final Logger LOG = LoggerFactory.getLogger(WriteBuffer.class);
     private static final long POLL_NANOS = 250_000_000;
+    private static final long IDLE_POLL_NANOS = 1_000_000_000;
     private static final int OUT_OF_MEMORY_RETRIES = 40;
 
     /** How long a frame stays open at most. After a crash, a cold JVM must replay the commands of this period. */
@@ -74,8 +75,13 @@ public final class WriteBuffer {
          */
         void flush(Memtable memtable, DoubleConsumer progress);
 
-        /** The write rate that the target currently accepts, in bytes per second; 0 means unlimited. */
-        default long bytesPerSecond() {
+        /**
+         * Returns the write rate that the target currently accepts, in bytes per second; 0 means unlimited. It is called
+         * after each flush, and at least once per second in between.
+         *
+         * @param filledBytes how much all batches so far have filled the memtables
+         */
+        default long bytesPerSecond(long filledBytes) {
             return 0;
         }
     }
@@ -99,6 +105,7 @@ public final class WriteBuffer {
     private volatile boolean hasUnsplitRows;
     private volatile long excessBytes;
     private volatile long addedBytes;
+    private volatile long filledBytes; // unlike addedBytes, without the rows that were updated in place
     private volatile long flushedFrame;
     private volatile @Nullable StorageException failure;
     private volatile @Nullable StoreFullException fullDisk; // why the frozen memtable cannot be flushed
@@ -242,6 +249,7 @@ public final class WriteBuffer {
         stats.merge("memtable_bytes", bytes, Long::sum);
         stats.merge("running_flushes", isFlushing() ? 1L : 0L, Math::max);
         stats.merge("rows_skipped", skipped.sum(), Long::sum);
+        stats.merge("delayed_write_bytes_per_second", throttle.bytesPerSecond(), (rocks, own) -> own > 0 ? own : rocks);
         stats.merge("stall_micros", throttle.stalledMicros(), Long::sum);
     }
 
@@ -269,6 +277,7 @@ public final class WriteBuffer {
         try {
             requireUsable();
             Memtable active = memtables.active;
+            double fillBefore = active.fill();
             try {
                 change.accept(active);
             } catch (RuntimeException | Error e) {
@@ -281,7 +290,9 @@ public final class WriteBuffer {
                 isUnsealed = true;
                 LockSupport.unpark(journalWriter);
             }
-            throttle.added(bytes);
+            long filled = (long) (Math.max(0, active.fill() - fillBefore) * memtableBytes);
+            throttle.added(filled);
+            filledBytes += filled;
             addedBytes += bytes;
             updateFillLevel();
         } finally {
@@ -524,10 +535,10 @@ public final class WriteBuffer {
                     }
                     flushFrozen();
                 });
-                long rate = target.bytesPerSecond();
+                long rate = target.bytesPerSecond(filledBytes);
                 whileAdding(() -> throttle.limit(rate));
                 if (!isFlushDue && memtables.frozen == null && !closed) {
-                    LockSupport.parkNanos(this, rate > 0 ? POLL_NANOS : Long.MAX_VALUE);
+                    LockSupport.parkNanos(this, rate > 0 ? POLL_NANOS : IDLE_POLL_NANOS);
                 }
             } catch (StoreFullException e) {
                 pauseBeforeRetry();

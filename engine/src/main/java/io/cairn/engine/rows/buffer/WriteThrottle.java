@@ -9,7 +9,7 @@ import io.cairn.wal.time.Stopwatch;
  *   <li>While a memtable is being flushed, the next one may fill in proportion to the progress of the flush, with a
  *       head start of half a memtable.
  *   <li>Background writers stall slightly earlier, so that they alone never cause a client to stall.
- *   <li>While compaction is behind, writes are limited to RocksDB's delayed write rate.
+ *   <li>While compaction is behind, the memtable fills no faster than a rate that follows the compaction debt.
  * </ul>
  *
  * <p><i>Guarded by the write buffer's writer lock</i>; the query methods may be called from any thread.
@@ -27,7 +27,7 @@ final class WriteThrottle {
 
     private double fill;
     private double allowed = FILL_MAX;
-    private long bytesPerSecond;
+    private volatile long bytesPerSecond;
     private long fullNanos;
     private volatile boolean isFull;
     private volatile boolean isNearlyFull;
@@ -77,6 +77,12 @@ final class WriteThrottle {
         isLimited = rate > 0;
     }
 
+    /** The current limit in bytes per second, or 0. */
+    long bytesPerSecond() {
+        return bytesPerSecond;
+    }
+
+    /** Reports by how much a batch has filled the memtable. */
     void added(long bytes) {
         if (bytesPerSecond > 0) {
             long now = Stopwatch.nanos();

@@ -32,6 +32,7 @@ import io.cairn.engine.rows.cache.RangeCache;
 import io.cairn.engine.rows.cache.RangeCursor;
 import io.cairn.engine.rows.cache.RowCache;
 import io.cairn.engine.rows.rocks.CacheHitEstimator;
+import io.cairn.engine.rows.rocks.CompactionPacer;
 import io.cairn.engine.rows.rocks.ReadAhead;
 import io.cairn.engine.rows.rocks.RocksCheckpoint;
 import io.cairn.engine.rows.rocks.RocksDatabase;
@@ -116,6 +117,7 @@ public final class RocksRowStore implements RowStore {
     private final ReentrantLock writing = new ReentrantLock();
 
     private final WriteBuffer buffer;
+    private final CompactionPacer pacer;
     private final IdleCompactor idle;
     private volatile Runnable beforeFlush = () -> {};
 
@@ -136,8 +138,9 @@ public final class RocksRowStore implements RowStore {
         this.database = database;
         this.writer = writer;
         this.files = new SstIngester(database, writer, directory);
+        this.pacer = new CompactionPacer(database);
         this.buffer = new WriteBuffer(new Flush(), options.writeBufferBytes(), directory, files.flushedFrame());
-        this.idle = new IdleCompactor(database, writer, buffer, options.writeBufferBytes());
+        this.idle = new IdleCompactor(database, writer, buffer, options);
         this.options = options;
         this.tables = new TableSizes(directory);
         long cacheBytes = options.rowCacheBytes();
@@ -184,11 +187,12 @@ public final class RocksRowStore implements RowStore {
             for (Family family : Family.values()) {
                 splitGaps(memtable.table(family));
             }
+            pacer.flushed(memtable);
         }
 
         @Override
-        public long bytesPerSecond() {
-            return files.bytesPerSecond();
+        public long bytesPerSecond(long filledBytes) {
+            return pacer.update(filledBytes);
         }
     }
 
@@ -653,6 +657,7 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void cancelCompactions() {
+        pacer.lift();
         writer.cancelCompactions();
         files.suspendPacing();
     }
@@ -721,6 +726,8 @@ public final class RocksRowStore implements RowStore {
         database.stats(stats);
         stats.put("filter_and_index_bytes", tables.filterAndIndexBytes());
         buffer.stats(stats);
+        idle.stats(stats);
+        stats.put("compaction_debt_percent", Math.round(100 * pacer.debt()));
         stats.merge("flush_written_bytes", files.writtenBytes(), Long::sum);
         stats.merge("rows_skipped", Stream.of(gaps).mapToLong(Gaps::skippedRows).sum(), Long::sum);
         ahead.stats(stats);
@@ -738,6 +745,7 @@ public final class RocksRowStore implements RowStore {
         if (refill != null) {
             refill.save();
         }
+        pacer.lift();
         files.suspendPacing();
         buffer.close();
         ahead.close();

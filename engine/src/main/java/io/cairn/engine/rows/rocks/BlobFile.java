@@ -30,6 +30,7 @@ final class BlobFile {
     private static final int HEADER_BYTES = 30;
     private static final int RECORD_HEADER_BYTES = 32;
     private static final int FOOTER_BYTES = 32;
+    private static final int READ_BYTES = 256 << 10;
     private static final int MASK_DELTA = 0xA282EAD8;
 
     private BlobFile() {}
@@ -38,7 +39,7 @@ final class BlobFile {
     static void verify(Path file) throws IOException {
         long end = Files.size(file) - FOOTER_BYTES;
         require(end >= HEADER_BYTES, "the file is truncated", 0);
-        try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+        try (InputStream in = new BufferedInputStream(Files.newInputStream(file), READ_BYTES)) {
             require(read(in, HEADER_BYTES).getInt(0) == MAGIC, "bad magic number", 0);
             byte[] chunk = new byte[64 << 10];
             long records = 0;

@@ -101,6 +101,10 @@ public final class OptionString {
         return text.length();
     }
 
+    boolean has(String name) {
+        return options.containsKey(name);
+    }
+
     /** Returns the names of the options that have no effect because Cairn overrides them. */
     public List<String> overridden() {
         List<String> names = new ArrayList<>();

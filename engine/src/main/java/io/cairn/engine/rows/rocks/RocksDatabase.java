@@ -425,6 +425,12 @@ public final class RocksDatabase {
         return property(family, "rocksdb.estimate-num-keys");
     }
 
+    /** Whether RocksDB is compacting a column family or is about to. */
+    public boolean isCompactionDue(Family family) {
+        return !tuning.familyOptions(family).disableAutoCompactions()
+                && property(family, "rocksdb.estimate-pending-compaction-bytes") > 0;
+    }
+
     /** The number of level 0 files in a column family. */
     public int level0Files(Family family) {
         return (int) property(family, "rocksdb.num-files-at-level0");
@@ -432,8 +438,13 @@ public final class RocksDatabase {
 
     /** Reads a numeric RocksDB property. */
     long property(Family family, String name) {
-        long[] property = new long[1];
-        work("read its statistics", open -> property[0] = Long.parseLong(open.getProperty(handle(family), name)));
+        return Long.parseLong(text(family, name));
+    }
+
+    /** Reads a RocksDB property. */
+    String text(Family family, String name) {
+        String[] property = new String[1];
+        work("read its statistics", open -> property[0] = open.getProperty(handle(family), name));
         return property[0];
     }
 

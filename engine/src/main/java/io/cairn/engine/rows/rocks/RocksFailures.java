@@ -50,6 +50,12 @@ public final class RocksFailures {
         return code(e) == Status.Code.InvalidArgument;
     }
 
+    /** Whether a compaction of given files was refused or stopped, and left the database as it was. */
+    static boolean isDeclined(RocksDBException e) {
+        Status.Code code = code(e);
+        return code == Status.Code.InvalidArgument || code == Status.Code.Aborted || code == Status.Code.Incomplete;
+    }
+
     private static Status.@Nullable Code code(RocksDBException e) {
         Status status = e.getStatus();
         return status == null ? null : status.getCode();

@@ -18,7 +18,7 @@ import java.util.Locale;
  * @param backgroundJobs total number of threads for flushes and compactions
  * @param backgroundBytesPerSecond write rate limit for those threads, or 0 for none
  * @param blockBytes uncompressed size of a data block
- * @param compression compression of all levels except levels 0 and 1
+ * @param compression compression of the last level, and of all others except levels 0 and 1
  * @param directReads whether reads bypass the page cache
  * @param maxOpenFiles number of SST files kept open, or -1 for all
  * @param familyOptions additional options for every column family, in RocksDB syntax ({@code name=value;name=value})
@@ -49,6 +49,9 @@ public record RocksOptions(
 
     /** The compression algorithm for SST files. */
     public enum Compression {
+        /** LZ4, and Zstandard for compressible values once they have settled in the last level. */
+        AUTO,
+
         /** No compression. */
         NONE,
         /** LZ4, which is faster. */
@@ -153,10 +156,10 @@ public record RocksOptions(
                 Math.min(maxRowCacheBytes(), budget.poolBytes()),
                 new MemoryPool(budget.poolBytes()),
                 budget.memtableBytes(),
-                Math.max(2, processors),
+                Math.max(3, processors),
                 0,
                 BLOCK_BYTES,
-                Compression.LZ4,
+                Compression.AUTO,
                 DirectReads.AUTO,
                 maxOpenFiles,
                 "",

@@ -24,6 +24,7 @@ import org.rocksdb.IndexType;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.RateLimiter;
+import org.rocksdb.RateLimiterMode;
 import org.rocksdb.RocksDB;
 import org.rocksdb.Statistics;
 import org.rocksdb.StatsLevel;
@@ -58,6 +59,9 @@ public final class RocksTuning implements AutoCloseable {
     private static final int LEVEL_0_FILES = 12;
     private static final int LEVEL_0_MEMTABLES = 6;
 
+    /** A limited compaction reads what it is granted for this period at once, which is at least half a megabyte. */
+    private static final long COMPACTION_REFILL_MICROS = 20_000;
+
     /** ROWS values of at least this length are stored in blob files instead of data blocks. */
     private static final int MIN_BLOB_BYTES = 256 << 10;
 
@@ -77,6 +81,7 @@ public final class RocksTuning implements AutoCloseable {
     private final Cache cache;
     private final Statistics statistics;
     private final @Nullable RateLimiter limiter;
+    private final @Nullable RateLimiter compactionLimiter;
     private final DBOptions database;
     private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
 
@@ -95,6 +100,13 @@ public final class RocksTuning implements AutoCloseable {
         this.statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);
         long rate = options.backgroundBytesPerSecond();
         this.limiter = rate > 0 ? own(new RateLimiter(rate)) : null;
+        this.compactionLimiter = rate > 0 || purpose != Purpose.LIVE
+                ? null
+                : own(new RateLimiter(
+                        CompactionPacer.UNLIMITED_BYTES_PER_SECOND,
+                        COMPACTION_REFILL_MICROS,
+                        RateLimiter.DEFAULT_FAIRNESS,
+                        RateLimiterMode.READS_ONLY));
         try {
             this.database = database();
             for (Family family : Family.values()) {
@@ -130,17 +142,14 @@ public final class RocksTuning implements AutoCloseable {
         if (!isCompressed) {
             created.setCompressionPerLevel(List.of());
             created.setCompressionType(CompressionType.NO_COMPRESSION);
+            created.setBottommostCompressionType(CompressionType.NO_COMPRESSION); // SstFileWriter prefers this one
         }
         return created;
     }
 
     /** Whether the bottommost level of a column family uses LZ4, so that a {@link CompressionSample} applies to it. */
     boolean compressesWithLz4(Family family) {
-        ColumnFamilyOptions of = families.get(family.ordinal()).getOptions();
-        List<CompressionType> levels = of.compressionPerLevel();
-        return of.bottommostCompressionType() == CompressionType.DISABLE_COMPRESSION_OPTION
-                && !levels.isEmpty()
-                && levels.get(levels.size() - 1) == CompressionType.LZ4_COMPRESSION;
+        return familyOptions(family).bottommostCompressionType() == CompressionType.LZ4_COMPRESSION;
     }
 
     /** The size of a data block. Large ones are smaller in VALUES, where a read needs only one row of a block. */
@@ -167,6 +176,16 @@ public final class RocksTuning implements AutoCloseable {
     @Nullable
     RateLimiter limiter() {
         return limiter;
+    }
+
+    /** The limiter that {@link CompactionPacer} sets for the reads of compactions, or null if writes are limited. */
+    @Nullable
+    RateLimiter compactionLimiter() {
+        return compactionLimiter;
+    }
+
+    ColumnFamilyOptions familyOptions(Family family) {
+        return families.get(family.ordinal()).getOptions();
     }
 
     RocksOptions options() {
@@ -232,6 +251,8 @@ public final class RocksTuning implements AutoCloseable {
         }
         if (limiter != null) {
             created.setRateLimiter(limiter);
+        } else if (compactionLimiter != null) {
+            created.setRateLimiter(compactionLimiter);
         }
         return created;
     }
@@ -246,9 +267,15 @@ public final class RocksTuning implements AutoCloseable {
         // per read. It also starts when level 0 exceeds the size limit of level 1.
         set(names, "level0_file_num_compaction_trigger", LEVEL_0_FILES);
         set(names, "max_bytes_for_level_base", Math.max(64 << 20, LEVEL_0_MEMTABLES * options.writeBufferBytes()));
-        set(names, "level0_slowdown_writes_trigger", 48);
-        set(names, "level0_stop_writes_trigger", 80);
+        // CompactionPacer throttles writers long before these are reached.
+        set(names, "level0_slowdown_writes_trigger", 64);
+        set(names, "level0_stop_writes_trigger", 96);
         set(names, "compression_per_level", compressionPerLevel());
+        OptionString configured = new OptionString(options.familyOptions());
+        if (!configured.has("compression_per_level")) {
+            // The entry for level 1 also applies to the last level, until the store has outgrown a single level.
+            set(names, "bottommost_compression", compressionName());
+        }
         // Rows are inserted in key order, so each insert position is a hint for the next. Keys with the same first
         // byte, which is nearly all keys of a column family, share one hint.
         set(names, "memtable_insert_with_hint_prefix_extractor", "fixed:1");
@@ -269,7 +296,7 @@ public final class RocksTuning implements AutoCloseable {
         if (purpose == Purpose.BULK_LOAD) {
             set(names, "disable_auto_compactions", true);
         }
-        new OptionString(options.familyOptions()).addTo(names);
+        configured.addTo(names);
         ColumnFamilyOptions created;
         try (ConfigOptions strict = new ConfigOptions()) {
             strict.setIgnoreUnknownOptions(false);
@@ -331,7 +358,7 @@ public final class RocksTuning implements AutoCloseable {
     private String compressionName() {
         return switch (options.compression()) {
             case NONE -> "kNoCompression";
-            case LZ4 -> "kLZ4Compression";
+            case AUTO, LZ4 -> "kLZ4Compression";
             case ZSTD -> "kZSTD";
         };
     }

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
+import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.StorageException;
@@ -18,6 +19,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompactionOptions;
+import org.rocksdb.CompressionType;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Range;
@@ -28,6 +31,8 @@ import org.rocksdb.Slice;
 import org.rocksdb.SstFileMetaData;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes to an open RocksDB instance, and flushes, compacts, deletes and links its files.
@@ -38,6 +43,7 @@ import org.rocksdb.WriteOptions;
  * <p><i>Thread-safe.</i>
  */
 public final class RocksWriter implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RocksWriter.class);
     private static final long MIN_COMPACTION_BYTES = 16 << 20;
     private static final long OPTIONS_BYTES = 1 << 20;
 
@@ -180,12 +186,17 @@ public final class RocksWriter implements AutoCloseable {
      * Deletes the files that lie entirely within a dropped range, and compacts those that overlap it. The deleted files
      * may contain the range tombstone while an overlapping file still holds some of the rows, so a new tombstone is
      * first written and flushed above all files.
+     *
+     * <p>If the column family has blob files, all files of the range are compacted instead. RocksDB counts a blob as
+     * garbage only when a compaction drops the reference to it.
      */
     public void deleteFiles(RowRange range) {
         delete(range);
         flush();
         database.work("delete files", db -> {
-            db.deleteFilesInRanges(database.handle(range.family()), List.of(range.from(), range.to()), false);
+            if (database.property(range.family(), "rocksdb.live-blob-file-size") == 0) {
+                db.deleteFilesInRanges(database.handle(range.family()), List.of(range.from(), range.to()), false);
+            }
             compactRange(db, range.family(), range.from(), range.to());
         });
     }
@@ -198,6 +209,52 @@ public final class RocksWriter implements AutoCloseable {
     /** Compacts a range of a column family. A null bound means no bound. */
     public void compact(Family family, byte @Nullable [] from, byte @Nullable [] to) {
         database.work("compact files", db -> compactRange(db, family, from, to));
+    }
+
+    /**
+     * Rewrites adjacent files of one level as one file of that level, on the calling thread. Nothing happens if RocksDB
+     * has compacted one of them or is doing so, or if one is corrupt.
+     *
+     * @param usesZstd whether to compress with Zstandard instead of the algorithm of the level
+     */
+    public void rewrite(Family family, List<FamilyFiles.Sst> files, boolean usesZstd) {
+        List<String> names = files.stream().map(FamilyFiles.Sst::name).toList();
+        database.work("rewrite files", db -> {
+            try (CompactionOptions how = new CompactionOptions()) {
+                how.setCompression(
+                        usesZstd ? CompressionType.ZSTD_COMPRESSION : CompressionType.DISABLE_COMPRESSION_OPTION);
+                if (!compactionsCanceled && names.stream().allMatch(this::isIntact)) {
+                    db.compactFiles(
+                            how, database.handle(family), names, files.get(0).level(), 0, null);
+                }
+            } catch (RocksDBException e) {
+                if (!RocksFailures.isDeclined(e)) {
+                    throw e;
+                }
+                LOG.debug("files were not rewritten files={} reason=\"{}\"", names, e.getMessage());
+            }
+        });
+    }
+
+    /** A compaction that finds corruption stops all writes, which an optional rewrite must not risk. */
+    private boolean isIntact(String name) {
+        if (database.corruption().files().containsKey(name)) {
+            return false;
+        }
+        Path file = directory.resolve(name);
+        try {
+            InspectedStore.verify(file, name);
+            return true;
+        } catch (CorruptStoreException e) {
+            if (Files.exists(file)) { // otherwise a compaction has replaced it
+                database.corruption().report(name, String.valueOf(e.getMessage()));
+            }
+        } catch (IOException e) {
+            if (Files.exists(file)) {
+                throw RocksFailures.of("verify " + name, e);
+            }
+        }
+        return false;
     }
 
     /** Returns ascending keys that divide the SST files of a column family into parts of about the given size. */

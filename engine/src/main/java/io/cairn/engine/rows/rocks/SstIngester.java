@@ -133,11 +133,6 @@ public final class SstIngester {
         return writtenBytes.get();
     }
 
-    /** RocksDB's delayed write rate in bytes per second while compaction is behind, otherwise 0. */
-    public long bytesPerSecond() {
-        return database.property(Family.SYSTEM, "rocksdb.actual-delayed-write-rate");
-    }
-
     /** Lifts the rate limit, also for the flush in progress, until {@link #resumePacing}. */
     public void suspendPacing() {
         changePacing(pacer::suspend);

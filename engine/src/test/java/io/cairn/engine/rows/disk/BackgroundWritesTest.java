@@ -208,6 +208,17 @@ class BackgroundWritesTest {
     }
 
     @Test
+    void reclaimsLargeRowsThatSmallOnesHaveReplaced() throws RocksDBException {
+        open(0, "");
+        put(0, 1000, 10_000);
+        store.flush();
+        put(0, 1000, 10);
+        store.flush();
+        idle(11);
+        assertTrue(storedBytes() < 100_000, storedBytes() + " bytes");
+    }
+
+    @Test
     void leavesLittleGarbageAndABusyStoreAlone() {
         open(0, "");
         put(0, 10_000, 1000);
@@ -285,6 +296,20 @@ class BackgroundWritesTest {
         idle(60);
         awaitCompactions();
         assertTrue(compactedBytes() - compacted < BLOB_BYTES, "collection has not ended");
+    }
+
+    /** An older live blob keeps RocksDB from deleting newer blob files unless it has counted their garbage. */
+    @Test
+    void reclaimsTheBlobsOfADroppedRange() throws RocksDBException {
+        open(0, "");
+        put(0, 1, BLOB_BYTES);
+        store.compact();
+        put(1, 40, BLOB_BYTES);
+        store.compact();
+        store.drop(List.of(new RowRange(Family.ROWS, key(1), key(40))));
+        store.reclaim(Family.ROWS, key(1), key(40), 39 * BLOB_BYTES);
+        assertTrue(storedBytes() < 2 * BLOB_BYTES, storedBytes() + " bytes");
+        assertArrayEquals(value(0, BLOB_BYTES), store.get(Family.ROWS, key(0), ReadOptions.DISK));
     }
 
     /** This is what runs on a nearly full disk. */

@@ -233,20 +233,21 @@ public final class Directives {
     public static final Directive ROCKS_JOBS = ROCKSDB.directive(Kind.INTEGER, "rocksdb-background-jobs", "0")
             .range(0, 64)
             .fixed()
-            .doc("Number of threads for flushes and compactions; 0 for one per CPU, but at least 2.");
+            .doc("Number of threads for flushes and compactions; 0 for one per CPU, but at least 3.");
     public static final Directive ROCKS_RATE = ROCKSDB.directive(
                     Kind.MEMORY, "rocksdb-background-bytes-per-second", "0")
             .fixed()
-            .doc("Write rate limit of flushes and compactions; 0 for no limit.");
+            .doc("Write rate limit of flushes and compactions; with 0, compactions yield to clients automatically.");
     public static final Directive ROCKS_BLOCK = ROCKSDB.directive(Kind.MEMORY, "rocksdb-block-bytes", "4096")
             .range(1024, 1 << 20)
             .fixed()
             .doc(
                     "Size of an SST data block before compression. Blocks of long values have a quarter of a larger size, but at least 4096 bytes.");
-    public static final Directive ROCKS_COMPRESSION = ROCKSDB.directive(Kind.CHOICE, "rocksdb-compression", "lz4")
-            .choices("none", "lz4", "zstd")
+    public static final Directive ROCKS_COMPRESSION = ROCKSDB.directive(Kind.CHOICE, "rocksdb-compression", "auto")
+            .choices("auto", "none", "lz4", "zstd")
             .fixed()
-            .doc("Compression of SST files.");
+            .doc("Compression of SST files. With auto, flushes and compactions use LZ4, and files of compressible"
+                    + " values are later recompressed with Zstandard.");
     public static final Directive ROCKS_DIRECT_READS = ROCKSDB.directive(Kind.CHOICE, "rocksdb-direct-reads", "auto")
             .choices("auto", "yes", "no")
             .fixed()

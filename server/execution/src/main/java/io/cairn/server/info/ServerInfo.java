@@ -16,6 +16,7 @@ import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.LatencyHistogram;
 import io.cairn.server.stats.Rates;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.IntToLongFunction;
@@ -302,7 +303,13 @@ public final class ServerInfo {
         return new InfoSection("Rows", false, fields -> {
             Keyspace keyspace = context.keyspace();
             fields.add("rows_durable", keyspace.store().durable() ? 1 : 0);
-            keyspace.store().stats().forEach((name, value) -> fields.add("rows_" + name, value));
+            Map<String, Long> stats = keyspace.store().stats();
+            stats.forEach((name, value) -> fields.add("rows_" + name, value));
+            if (keyspace.store().durable()) {
+                long compressed = stats.getOrDefault("compressed_bytes", 0L);
+                double ratio = compressed == 0 ? 1 : (double) stats.getOrDefault("uncompressed_bytes", 0L) / compressed;
+                fields.add("rows_compression_ratio", InfoValues.decimal(ratio, 2));
+            }
         });
     }
 }

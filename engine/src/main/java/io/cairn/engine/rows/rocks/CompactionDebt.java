@@ -1,0 +1,105 @@
+package io.cairn.engine.rows.rocks;
+
+import io.cairn.engine.rows.Family;
+import java.util.Arrays;
+import java.util.List;
+import org.rocksdb.ColumnFamilyOptions;
+
+/**
+ * Measures how far compaction is behind, on a scale from 0 for not at all to 1 for the most that is tolerated. The debt
+ * is the largest of three ratios:
+ *
+ * <ul>
+ *   <li>Level 0 files, which every read must check, from the compaction trigger to RocksDB's slowdown trigger.
+ *   <li>Outdated rows in relation to the live data. They are estimated from the bytes above the last level that exceed
+ *       the normal shape of the tree, and from the share of recently flushed rows that replaced another. New keys
+ *       therefore do not count.
+ *   <li>The bytes pending compaction in relation to RocksDB's soft limit, which matters only for terabytes.
+ * </ul>
+ *
+ * <p>Only column families for which a compaction is due count, so a debt is always being repaid.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class CompactionDebt {
+    /** The outdated rows that make a debt of 1, as a share of the live data. */
+    private static final double GARBAGE_SHARE = 0.45;
+
+    /** The same in memtables, for a store that is not much larger than its level 0. */
+    private static final int GARBAGE_MEMTABLES = 12;
+
+    /** The levels between level 0 and the last one normally hold less than this fraction of the last one. */
+    private static final int UPPER_PART = 8;
+
+    /** The share of replacing rows that is assumed for the files from before the start. */
+    private static final double UNKNOWN_SHARE = 0.5;
+
+    private final RocksDatabase database;
+    private final long memtableBytes;
+
+    // By column family; guarded by this.
+    private final double[] replacingShares = new double[Family.values().length];
+    private final long[] upperBytes = new long[Family.values().length];
+
+    CompactionDebt(RocksDatabase database, long memtableBytes) {
+        this.database = database;
+        this.memtableBytes = memtableBytes;
+        Arrays.fill(replacingShares, UNKNOWN_SHARE);
+    }
+
+    /** Accounts for flushed rows, of which a share has replaced or deleted older ones. */
+    synchronized void flushed(Family family, long bytes, double replacingShare) {
+        int at = family.ordinal();
+        if (bytes > 0) {
+            replacingShares[at] += (replacingShare - replacingShares[at]) * bytes / (upperBytes[at] + bytes);
+            upperBytes[at] += bytes;
+        }
+    }
+
+    /** Returns the current debt, which can exceed 1. */
+    synchronized double measure() {
+        double debt = 0;
+        double excessGarbage = 0;
+        double live = 0;
+        for (Family family : Family.values()) {
+            Levels levels = Levels.parse(database.text(family, "rocksdb.levelstats"));
+            double share = replacingShares[family.ordinal()];
+            upperBytes[family.ordinal()] = levels.upperBytes;
+            live += levels.lastBytes + (1 - share) * levels.upperBytes;
+
+            ColumnFamilyOptions options = database.tuning().familyOptions(family);
+            long pending = database.property(family, "rocksdb.estimate-pending-compaction-bytes");
+            if (options.disableAutoCompactions() || pending == 0) {
+                continue;
+            }
+            int trigger = options.level0FileNumCompactionTrigger();
+            double range = Math.max(1, options.level0SlowdownWritesTrigger() - trigger);
+            debt = Math.max(debt, (levels.level0Files - trigger) / range);
+            if (options.softPendingCompactionBytesLimit() > 0) {
+                debt = Math.max(debt, (double) pending / options.softPendingCompactionBytesLimit());
+            }
+            long normal = options.maxBytesForLevelBase() + levels.lastBytes / UPPER_PART;
+            excessGarbage += share * Math.max(0, levels.upperBytes - normal);
+        }
+        double tolerated = Math.max(GARBAGE_SHARE * live, (double) GARBAGE_MEMTABLES * memtableBytes);
+        return Math.max(debt, excessGarbage / tolerated);
+    }
+
+    /** The shape of one column family. Unlike the list of its files, it costs little however large the store is. */
+    private record Levels(int level0Files, long upperBytes, long lastBytes) {
+        /** Parses a table with two header lines, and then the number, the files and the MiB of each level. */
+        static Levels parse(String table) {
+            List<String[]> levels =
+                    table.lines().skip(2).map(line -> line.trim().split(" +")).toList();
+            long upperBytes = 0;
+            long lastBytes = 0;
+            for (String[] level : levels) {
+                if (!level[1].equals("0")) {
+                    upperBytes += lastBytes;
+                    lastBytes = Long.parseLong(level[2]) << 20;
+                }
+            }
+            return new Levels(Integer.parseInt(levels.get(0)[1]), upperBytes, lastBytes);
+        }
+    }
+}

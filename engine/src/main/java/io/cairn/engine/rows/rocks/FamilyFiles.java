@@ -1,0 +1,108 @@
+package io.cairn.engine.rows.rocks;
+
+import io.cairn.engine.rows.Family;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToLongFunction;
+import org.rocksdb.LevelMetaData;
+import org.rocksdb.SstFileMetaData;
+import org.rocksdb.TableProperties;
+
+/**
+ * The files of one column family at one time, and what they contain.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param version identifies the set of files
+ * @param files the SST files by level, and within each level after level 0 by key
+ */
+public record FamilyFiles(long version, long blobBytes, List<Sst> files) {
+    /** The files before the first reading. */
+    public static final FamilyFiles UNKNOWN = new FamilyFiles(-1, 0, List.of());
+
+    /**
+     * One SST file.
+     *
+     * @param rows the number of rows, including those that newer files have replaced or deleted
+     * @param deletions the number of tombstones, including range tombstones
+     * @param rawBytes the size of the keys and values before compression
+     * @param valueBytes the size of the values alone
+     * @param dataBytes the size of the data blocks after compression
+     * @param hasOldLayout whether its index and filter are not partitioned, as in the files of earlier releases
+     */
+    public record Sst(
+            String name,
+            int level,
+            long bytes,
+            long rows,
+            long deletions,
+            long rangeDeletions,
+            long rawBytes,
+            long valueBytes,
+            long dataBytes,
+            boolean isLz4,
+            boolean hasOldLayout) {
+        private static Sst of(String name, int level, long bytes, TableProperties table) {
+            String compression = table.getCompressionName();
+            return new Sst(
+                    name,
+                    level,
+                    bytes,
+                    table.getNumEntries() - table.getNumDeletions(),
+                    table.getNumDeletions(),
+                    table.getNumRangeDeletions(),
+                    table.getRawKeySize() + table.getRawValueSize(),
+                    table.getRawValueSize(),
+                    table.getDataSize(),
+                    // From format version 7, the name lists the numbers of the algorithms that the file uses.
+                    compression.equals("LZ4") || compression.contains(";04;"),
+                    table.getIndexPartitions() == 0 && table.getNumDataBlocks() > 1);
+        }
+    }
+
+    /** Returns the current files. Their properties are read only if the set of files has changed. */
+    public FamilyFiles updated(RocksDatabase database, Family family) {
+        long current = database.property(family, "rocksdb.current-super-version-number");
+        if (current == version) {
+            return this;
+        }
+        List<Sst> found = new ArrayList<>();
+        database.work("list its files", db -> {
+            Map<String, TableProperties> tables = new HashMap<>();
+            db.getPropertiesOfAllTables(database.handle(family))
+                    .forEach((path, table) -> tables.put(name(path), table));
+            for (LevelMetaData level :
+                    db.getColumnFamilyMetaData(database.handle(family)).levels()) {
+                for (SstFileMetaData file : level.files()) {
+                    String name = name(file.fileName());
+                    TableProperties table = tables.get(name);
+                    if (table != null) { // otherwise the file is newer than this version
+                        found.add(Sst.of(name, level.level(), file.size(), table));
+                    }
+                }
+            }
+        });
+        return new FamilyFiles(current, database.property(family, "rocksdb.live-blob-file-size"), List.copyOf(found));
+    }
+
+    private static String name(String path) {
+        return path.substring(path.lastIndexOf('/') + 1);
+    }
+
+    /** Sums a quantity over all SST files. */
+    public long sum(ToLongFunction<Sst> quantity) {
+        return files.stream().mapToLong(quantity).sum();
+    }
+
+    /** Whether a file is in the deepest level that has files. Level 0 never counts as the last one. */
+    public boolean isInLastLevel(Sst file) {
+        return file.level > 0 && file.level == files.get(files.size() - 1).level;
+    }
+
+    /** The share of a quantity that is in the levels above the last one. */
+    public double upperShare(ToLongFunction<Sst> quantity) {
+        return (double) sum(file -> isInLastLevel(file) ? 0 : quantity.applyAsLong(file)) / Math.max(1, sum(quantity));
+    }
+}

@@ -1,0 +1,128 @@
+package io.cairn.engine.rows.rocks;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.RocksDBException;
+
+/** Tests the compaction debt, and the rates that follow from it, on a database whose compactions are paused. */
+class CompactionPacerTest {
+    private static final int MB = 1 << 20;
+
+    @TempDir
+    Path directory;
+
+    private RocksDatabase database;
+    private RocksWriter writer;
+    private SstIngester ingester;
+
+    @BeforeEach
+    void open() throws RocksDBException {
+        RocksOptions small = RocksOptions.small();
+        RocksOptions options = new RocksOptions(
+                small.blockCacheBytes(),
+                0,
+                MB,
+                small.backgroundJobs(),
+                0,
+                small.blockBytes(),
+                small.compression(),
+                small.directReads(),
+                small.maxOpenFiles(),
+                "max_bytes_for_level_base=" + 4 * MB,
+                "");
+        database = RocksDatabase.open(directory, options);
+        writer = new RocksWriter(database, directory);
+        ingester = new SstIngester(database, writer, directory);
+        database.db().pauseBackgroundWork();
+    }
+
+    @AfterEach
+    void close() {
+        writer.close();
+    }
+
+    /** Ingests a file of incompressible rows. All such files overlap. */
+    private void ingest(int bytes) throws RocksDBException, IOException {
+        byte[] row = new byte[1024];
+        Random random = new Random(bytes);
+        try (SstFile file = new SstFile(database.tuning(), Family.ROWS, false, ingester.nextFile())) {
+            for (int i = 0; i < bytes / row.length; i++) {
+                random.nextBytes(row);
+                file.put(ByteBuffer.allocate(Integer.BYTES).putInt(i).array(), row);
+            }
+            file.finish();
+            ingester.ingest(Family.ROWS, file.path());
+        }
+    }
+
+    @Test
+    void eachLevel0FileSlowsWritersALittleMore() throws RocksDBException, IOException {
+        CompactionPacer pacer = new CompactionPacer(database);
+        long before = 0;
+        while (database.level0Files(Family.ROWS) < 60) {
+            ingest(1024);
+            long rate = pacer.update(0);
+            assertEquals(database.level0Files(Family.ROWS) < 20, rate == 0, "limit " + rate);
+            assertTrue(before == 0 || rate < before && rate > 0.85 * before, before + " became " + rate);
+            before = rate;
+        }
+        assertTrue(before < 2 * MB, "limit " + before);
+
+        database.db().continueBackgroundWork();
+        writer.compact(Family.ROWS);
+        assertEquals(0, pacer.update(0));
+    }
+
+    @Test
+    void overwritesAreDebtButNewRowsAreNot() throws RocksDBException, IOException {
+        CompactionDebt overwriting = new CompactionDebt(database, MB);
+        CompactionDebt inserting = new CompactionDebt(database, MB);
+        ingest(24 * MB);
+        assertEquals(0, overwriting.measure());
+        for (int i = 0; i < 6; i++) {
+            ingest(4 * MB);
+            overwriting.flushed(Family.ROWS, 4 * MB, 1);
+            inserting.flushed(Family.ROWS, 4 * MB, 0);
+        }
+        assertTrue(overwriting.measure() > 1, "twice the live data is debt " + overwriting.measure());
+        assertEquals(0, inserting.measure(), 0.01);
+    }
+
+    @Test
+    void compactionYieldsOnlyWhileClientsRead() {
+        CompactionPacer pacer = new CompactionPacer(database);
+        pacer.update(0);
+        assertEquals(CompactionPacer.UNLIMITED_BYTES_PER_SECOND, compactionRate());
+        for (int i = 0; i < 1000; i++) {
+            database.get(Family.ROWS, new byte[1], ReadOptions.DISK);
+        }
+        pacer.update(0);
+        assertEquals(CompactionPacer.YIELDING_BYTES_PER_SECOND, compactionRate());
+        pacer.lift();
+        assertEquals(CompactionPacer.UNLIMITED_BYTES_PER_SECOND, compactionRate());
+    }
+
+    private long compactionRate() {
+        return Objects.requireNonNull(database.tuning().compactionLimiter()).getBytesPerSecond();
+    }
+
+    @Test
+    void compactionStopsYieldingBeforeWritersAreThrottled() {
+        assertTrue(CompactionPacer.compactionRate(0, MB) <= 32 * MB);
+        assertTrue(CompactionPacer.compactionRate(CompactionPacer.THROTTLED_DEBT, 10 * MB) >= 400 * MB);
+        assertTrue(CompactionPacer.compactionRate(0.6, MB / 10.0) >= 400 * MB);
+        assertTrue(CompactionPacer.writeRate(1000, 8 * MB) > 0, "writers never stop completely");
+    }
+}
