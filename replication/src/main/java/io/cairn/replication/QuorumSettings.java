@@ -12,9 +12,14 @@ import org.jspecify.annotations.Nullable;
  * @param eligibility whether the configuration allows this node to be promoted
  * @param silenceMillis the time after which a replica that sends nothing no longer makes the primary accept writes
  * @param absenceMillis the time after which an absent replica leaves the membership
+ * @param maxApplyLagMillis the time within which the best replica must be able to apply its WAL, or 0 for no limit
  */
 public record QuorumSettings(
-        @Nullable InCluster cluster, Eligibility eligibility, long silenceMillis, long absenceMillis) {
+        @Nullable InCluster cluster,
+        Eligibility eligibility,
+        long silenceMillis,
+        long absenceMillis,
+        long maxApplyLagMillis) {
     /**
      * A node's place in a cluster.
      *
@@ -23,5 +28,5 @@ public record QuorumSettings(
     public record InCluster(String nodeId, String shardId, boolean hasSlots) {}
 
     /** The defaults outside a cluster. */
-    public static final QuorumSettings DEFAULTS = new QuorumSettings(null, Eligibility.ELIGIBLE, 10_000, 60_000);
+    public static final QuorumSettings DEFAULTS = new QuorumSettings(null, Eligibility.ELIGIBLE, 10_000, 60_000, 5_000);
 }

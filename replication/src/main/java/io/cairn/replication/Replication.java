@@ -2,8 +2,12 @@ package io.cairn.replication;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Staging;
+import io.cairn.replication.peer.ApplyLag;
+import io.cairn.replication.primary.ApplyThrottle;
+import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.quorum.Address;
+import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
@@ -16,6 +20,7 @@ import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.replication.replica.TakeOverListener;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +46,9 @@ public final class Replication {
     private final EngineNode node;
     private final Voter voter;
     private final Leader leader;
+    private final Supplier<QuorumSettings> settings;
+    private final ApplyLag applyLag = new ApplyLag();
+    private final ApplyThrottle throttle = new ApplyThrottle();
     private volatile @Nullable ReplicaLink link;
     private volatile @Nullable TailFetch fetch;
 
@@ -59,6 +67,7 @@ public final class Replication {
         this.engine = engine;
         this.feeds = feeds;
         this.context = context;
+        this.settings = settings;
         this.primaryChanged = primaryChanged;
         this.node = new EngineNode(engine, settings);
         this.voter = new Voter(node, VoterState.NONE);
@@ -70,6 +79,9 @@ public final class Replication {
                         settings,
                         (donor, address) -> context.snapshots().execute(() -> beginFetch(donor, address))));
         feeds.reportTo(leader);
+        engine.context()
+                .throttleCheck(() -> throttle.isOn()
+                        && throttle.isExceeded(engine.offset(), engine.clock().monotonicMillis()));
         engine.onRenewal(() -> feeds.dropAll("the WAL was reopened"));
     }
 
@@ -139,6 +151,25 @@ public final class Replication {
     /** Whether a data file of this node is known to be corrupt. */
     public boolean isCorrupt() {
         return !engine.keyspace().store().corruption().files().isEmpty();
+    }
+
+    /** The estimated time for which a promotion of this replica would wait for its WAL to be applied. */
+    public long promotionMillis() {
+        return applyLag.estimate().millis();
+    }
+
+    /** Whether a failover should prefer any other replica, which can fetch the writes that only this one has. */
+    public boolean isLastResort() {
+        long limitMillis = settings.get().maxApplyLagMillis();
+        return isCorrupt()
+                || limitMillis > 0
+                        && promotionMillis() > limitMillis
+                        && voter.report().isSynchronous();
+    }
+
+    /** The limit on this primary's write rate. */
+    public ApplyThrottle throttle() {
+        return throttle;
     }
 
     /**
@@ -360,6 +391,7 @@ public final class Replication {
         feeds.tick();
         node.refresh();
         leader.tick();
+        watchApplyLag();
         TailFetch fetching = fetch;
         if (fetching != null) {
             context.connector().execute(() -> {
@@ -372,6 +404,20 @@ public final class Replication {
         if (current != null) {
             context.connector().execute(current::tick);
         }
+    }
+
+    private void watchApplyLag() {
+        long now = engine.clock().monotonicMillis();
+        long applied = engine.applied();
+        applyLag.sample(applied + engine.applier().lagBytes(), applied, now);
+        ApplyLag.Estimate best = !engine.context().committed().isActive()
+                ? null
+                : feeds.all().stream()
+                        .filter(feed -> feed.eligibility() == Eligibility.ELIGIBLE)
+                        .map(ReplicaFeed::applyLag)
+                        .min(Comparator.comparingLong(ApplyLag.Estimate::millis))
+                        .orElse(null);
+        throttle.update(best, settings.get().maxApplyLagMillis(), engine.offset(), now);
     }
 
     /** Stops the link and disconnects all replicas. */

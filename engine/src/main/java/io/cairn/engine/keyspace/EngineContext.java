@@ -52,6 +52,7 @@ public final class EngineContext {
     private volatile boolean primary = true;
     private volatile boolean importMode;
     private volatile BooleanSupplier pauseCheck = () -> false;
+    private volatile BooleanSupplier throttleCheck = () -> false;
     private volatile Announcements announcements = Announcements.NONE;
     private volatile int wantedEvents;
     private volatile boolean followed;
@@ -287,6 +288,16 @@ public final class EngineContext {
     /** Sets the check for a write pause, during which clients are paused so that a replica can catch up. */
     public void pauseCheck(BooleanSupplier still) {
         pauseCheck = still;
+    }
+
+    /** Returns whether writers must wait, without locks, because the replicas apply the WAL too slowly. */
+    public boolean isThrottled() {
+        return throttleCheck.getAsBoolean();
+    }
+
+    /** Sets the check for {@link #isThrottled}, which must not block. */
+    public void throttleCheck(BooleanSupplier check) {
+        throttleCheck = check;
     }
 
     /** Returns the receiver of committed batches' announcements. */

@@ -251,7 +251,8 @@ public final class Janitor {
     private boolean runSlice(BooleanSupplier step) {
         long until = Stopwatch.nanos() + SLICE_NANOS;
         for (int done = 1; step.getAsBoolean(); done++) {
-            while (!closed && context.keyspace().isBehind() && Stopwatch.nanos() - until < 0) {
+            while (!closed
+                    && (context.isThrottled() || context.keyspace().isBehind() && Stopwatch.nanos() - until < 0)) {
                 LockSupport.parkNanos(this, BEHIND_NANOS); // throttled like client writes, and no longer
             }
             if (closed || done >= MIN_STEPS && Stopwatch.nanos() - until >= 0) {

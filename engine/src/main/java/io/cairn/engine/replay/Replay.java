@@ -7,6 +7,7 @@ import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestTooLargeException;
 import io.cairn.wal.RecordClock;
 import io.cairn.wal.Wal;
+import io.cairn.wal.time.Stopwatch;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Objects;
@@ -25,6 +26,9 @@ import java.util.Objects;
  */
 public final class Replay implements Closeable {
     private static final long CHUNK_BYTES = 2 << 20;
+
+    /** Slow commands are committed at this interval, so that the applied offset shows the apply rate. */
+    private static final long COMMIT_NANOS = 50_000_000;
 
     private final Keyspace keyspace;
     private final RecordClock clock;
@@ -72,6 +76,7 @@ public final class Replay implements Closeable {
      */
     public boolean applyChunk(long maxBytes) throws IOException {
         long now = 0;
+        long committedNanos = Stopwatch.nanos();
         long until = applier.committed() + maxBytes;
         try {
             while (commands.position() < until || applier.isWithinUnit()) {
@@ -84,6 +89,10 @@ public final class Replay implements Closeable {
                 }
                 now = clock.millisAt(commands.position());
                 applier.take(args, commands.position(), now);
+                if (!applier.isWithinUnit() && Stopwatch.nanos() - committedNanos > COMMIT_NANOS) {
+                    applier.commit(now);
+                    committedNanos = Stopwatch.nanos();
+                }
             }
             applier.commit(now);
         } catch (RequestTooLargeException e) {

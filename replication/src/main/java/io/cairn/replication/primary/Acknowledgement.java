@@ -1,6 +1,5 @@
 package io.cairn.replication.primary;
 
-import io.cairn.server.command.Numbers;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
@@ -11,15 +10,16 @@ import java.util.Locale;
  *
  * @param applied the offset that the replica has applied, or -1 if it is not a number
  * @param synced the offset up to which it has also synced its WAL, or -1 if it does not report that
+ * @param received the end of its WAL, or -1 if it does not report that
  * @param isCorrupt whether it has a corrupt data file
  */
-public record Acknowledgement(long applied, long synced, boolean isCorrupt) {
+public record Acknowledgement(long applied, long synced, long received, boolean isCorrupt) {
     private static final int OFFSET_AT = 2;
 
     /** Parses the arguments of the command, of which there are at least three. */
     public static Acknowledgement parse(byte[][] args) {
         return new Acknowledgement(
-                Numbers.parseLongOr(args[OFFSET_AT], -1), option(args, "fack"), option(args, "corrupt") == 1);
+                number(args[OFFSET_AT]), option(args, "fack"), option(args, "received"), option(args, "corrupt") == 1);
     }
 
     private static long option(byte[][] args, String name) {
@@ -27,9 +27,17 @@ public record Acknowledgement(long applied, long synced, boolean isCorrupt) {
             if (new String(args[i], StandardCharsets.US_ASCII)
                     .toLowerCase(Locale.ROOT)
                     .equals(name)) {
-                return Numbers.parseLongOr(args[i + 1], -1);
+                return number(args[i + 1]);
             }
         }
         return -1;
+    }
+
+    private static long number(byte[] word) {
+        try {
+            return Long.parseLong(new String(word, StandardCharsets.US_ASCII));
+        } catch (NumberFormatException e) {
+            return -1;
+        }
     }
 }

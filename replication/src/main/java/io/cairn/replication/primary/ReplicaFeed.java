@@ -1,6 +1,7 @@
 package io.cairn.replication.primary;
 
 import io.cairn.engine.directory.Checkpoint;
+import io.cairn.replication.peer.ApplyLag;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.SyncProgress;
 import io.cairn.replication.quorum.Eligibility;
@@ -63,7 +64,9 @@ public final class ReplicaFeed {
     private volatile long acknowledged;
     private volatile long synced = -1;
     private volatile boolean hasReportedOffset; // whether the replica itself reported the acknowledged offset
+    private volatile long received = -1;
     private volatile boolean isCorrupt;
+    private final ApplyLag applyLag = new ApplyLag();
     private volatile long lastReceivedMillis;
     private long sentPosition; // WAL position up to which data was queued for sending
     private volatile @Nullable SnapshotSender sender;
@@ -111,6 +114,18 @@ public final class ReplicaFeed {
     /** Whether the replica has reported that it synced everything up to the offset to disk. */
     boolean hasSynced(long offset) {
         return synced >= offset;
+    }
+
+    /** The end of the replica's WAL, or -1 if it does not report that. Earlier releases do so only in a quorum group. */
+    public long received() {
+        FeedQuorum attached = quorum;
+        long reported = Math.max(received, attached == null ? -1 : attached.logged());
+        return reported < 0 ? -1 : Math.max(reported, acknowledged);
+    }
+
+    /** How long the replica needs to apply what it has {@linkplain #received received}. */
+    public ApplyLag.Estimate applyLag() {
+        return applyLag.estimate();
     }
 
     /** Whether the replica has reported a corrupt data file. */
@@ -270,6 +285,8 @@ public final class ReplicaFeed {
                 held.advance(Math.min(offset, sentPosition));
             }
         }
+        received = Math.max(received, ack.received());
+        applyLag.sample(received(), acknowledged, nowMillis);
         if (state == State.ONLINE && caughtUpOffset >= 0 && offset >= caughtUpOffset) {
             caughtUpOffset = -1;
             feeds.fullSyncBackoff().succeeded(name());

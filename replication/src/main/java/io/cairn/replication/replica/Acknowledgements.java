@@ -13,7 +13,7 @@ import java.util.function.LongConsumer;
 /**
  * Builds the messages in which a replica reports how much of the stream it has applied and synced to disk.
  *
- * <p>The format is {@code REPLCONF ACK applied [FACK synced] [CORRUPT 1]}. FACK serves WAITAOF and is ignored by
+ * <p>The format is {@code REPLCONF ACK applied [FACK synced] [RECEIVED end] [CORRUPT 1]}. FACK serves WAITAOF and is ignored by
  * primaries older than Redis 7.2. Only a Cairn primary is sent the options after it.
  * An acknowledgement is sent every second, on request, and after a sync makes more data durable, so that
  * waiting clients need not wait for the next period.
@@ -26,6 +26,8 @@ final class Acknowledgements {
     private final Engine engine;
     private long lastSentMillis;
     private long lastSentSynced;
+    private long lastSentApplied;
+    private long lastSentReceived;
     private boolean lastSentCorrupt;
     private boolean hidesOffset;
     private boolean isToCairn;
@@ -47,9 +49,14 @@ final class Acknowledgements {
 
     /** Whether the periodic message is due, or there is news since the last one. */
     boolean shouldSend(long nowMillis) {
-        return isDue(nowMillis)
-                || synced(engine.applied()) > lastSentSynced
-                || isToCairn && isCorrupt() != lastSentCorrupt;
+        return isDue(nowMillis) || synced(engine.applied()) > lastSentSynced || isToCairn && hasChanged();
+    }
+
+    /** A Cairn primary estimates the apply lag, for which one message per second is too slow. */
+    private boolean hasChanged() {
+        return engine.applied() != lastSentApplied
+                || engine.offset() != lastSentReceived
+                || isCorrupt() != lastSentCorrupt;
     }
 
     /** Returns a newline, which tells the primary that this node is busy but alive. */
@@ -62,10 +69,15 @@ final class Acknowledgements {
     ByteBuffer of(long applied, long nowMillis) {
         lastSentMillis = nowMillis;
         lastSentSynced = synced(applied);
+        lastSentApplied = applied;
+        lastSentReceived = engine.offset();
         lastSentCorrupt = isCorrupt();
         List<String> words = new ArrayList<>(List.of("REPLCONF", "ACK", Long.toString(hidesOffset ? 0 : applied)));
         if (lastSentSynced >= 0 && !hidesOffset) {
             words.addAll(List.of("FACK", Long.toString(lastSentSynced)));
+        }
+        if (isToCairn) {
+            words.addAll(List.of("RECEIVED", Long.toString(lastSentReceived)));
         }
         if (isToCairn && lastSentCorrupt) {
             words.addAll(List.of("CORRUPT", "1"));

@@ -73,6 +73,7 @@ final class SimulatedNode {
     private boolean up;
     private boolean stalled;
     private int followedPort;
+    private int applyBytesPerSecond;
 
     SimulatedNode(World world, int port, Path directory, boolean memory) throws IOException {
         this(world, port, directory, memory, 0);
@@ -157,7 +158,11 @@ final class SimulatedNode {
 
     /** The applier: an actor of its own, which is mostly near the log's end, and sometimes far behind. */
     private void apply(Engine of) {
-        if (up && of == engine) {
+        if (up && of == engine && applyBytesPerSecond > 0) {
+            long before = of.applied();
+            of.applier().runOnce(applyBytesPerSecond / 20);
+            world.after(Math.max(5, (of.applied() - before) * 1000 / applyBytesPerSecond), () -> apply(of));
+        } else if (up && of == engine) {
             if (!stalled) {
                 of.applier().runOnce(1 + world.random().nextInt(5_000));
             }
@@ -170,6 +175,15 @@ final class SimulatedNode {
     /** Keeps the applier from going on, or lets it. */
     void stall(boolean on) {
         stalled = on;
+    }
+
+    /** Makes the applier work at a constant rate. */
+    void applyAt(int bytesPerSecond) {
+        applyBytesPerSecond = bytesPerSecond;
+    }
+
+    Replication replication() {
+        return replication;
     }
 
     long lagBytes() {

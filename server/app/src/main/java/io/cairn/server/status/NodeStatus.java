@@ -42,6 +42,7 @@ record NodeStatus(
             String state,
             @Nullable Long applyLagBytes,
             @Nullable Long applyLagMillis,
+            @Nullable Long promotionMillis,
             @Nullable FullResync fullResync) {}
 
     /** The progress of a full resync. */
@@ -50,6 +51,7 @@ record NodeStatus(
     /**
      * A connected replica.
      *
+     * @param promotionMillis the estimated time that it needs to apply what it has received
      * @param counts whether its acknowledgements count for synchronous replication
      * @param reason why they do not
      */
@@ -59,6 +61,9 @@ record NodeStatus(
             long offset,
             long lagBytes,
             @Nullable Long lagMillis,
+            @Nullable Long receiveLagBytes,
+            @Nullable Long applyLagBytes,
+            @Nullable Long promotionMillis,
             @Nullable Boolean counts,
             @Nullable String reason,
             @Nullable FullResync fullResync) {}
@@ -164,6 +169,7 @@ record NodeStatus(
                 info.number("master_sync_in_progress") == 1 ? "full_resync" : info.text("master_link_status"),
                 info.optionalNumber("apply_lag_bytes"),
                 info.optionalNumber("apply_lag_millis"),
+                info.optionalNumber("promotion_millis"),
                 fullResync(info, "master_"));
     }
 
@@ -189,6 +195,9 @@ record NodeStatus(
                             ? replica.number("lag_bytes")
                             : Math.max(0, info.number("master_repl_offset") - replica.number("offset")),
                     replica.optionalNumber("lag_millis"),
+                    replica.optionalNumber("receive_lag_bytes"),
+                    replica.optionalNumber("apply_lag_bytes"),
+                    replica.optionalNumber("promotion_millis"),
                     replica.has("counts") ? replica.text("counts").equals("yes") : null,
                     replica.values().get("reason"),
                     fullResync(replica, "")));

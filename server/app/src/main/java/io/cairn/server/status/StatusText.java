@@ -70,10 +70,13 @@ final class StatusText {
                 count(cluster.nodes().size(), "node"));
         console.line("");
         Table table = new Table();
-        table.add("NODE", "ID", "ROLE", "HEALTH", "SLOTS", "KEYS", "LAG", "WAL", "LAST BACKUP");
+        table.add("NODE", "ID", "ROLE", "HEALTH", "SLOTS", "KEYS", "LAG", "PROMOTION", "WAL", "LAST BACKUP");
         for (Member member : cluster.nodes()) {
             NodeStatus node = member.status();
             Wal wal = node == null ? null : node.wal();
+            Long promotionMillis = node == null || node.primary() == null
+                    ? null
+                    : node.primary().promotionMillis();
             table.add(
                     (member.primaryId() == null ? "" : "  ") + member.address(),
                     member.id()
@@ -83,6 +86,7 @@ final class StatusText {
                     member.primaryId() == null ? Integer.toString(member.slotCount()) : NONE,
                     node == null ? NONE : String.format(Locale.ROOT, "%,d", node.keys()),
                     lag(member, cluster),
+                    promotionMillis == null ? NONE : millis(promotionMillis),
                     wal == null ? NONE : scaledSize(wal.bytes()) + ", " + duration(wal.oldestSeconds()),
                     node == null || node.backups() == null ? NONE : backupAge(node.backups()));
         }
@@ -106,7 +110,16 @@ final class StatusText {
         return "replica of " + link.address() + ", " + state(link) + ", offset " + node.offset()
                 + (link.applyLagBytes() == null
                         ? ""
-                        : ", apply lag " + lag(link.applyLagBytes(), link.applyLagMillis()));
+                        : ", apply lag " + lag(link.applyLagBytes(), link.applyLagMillis()))
+                + promotion(link.promotionMillis());
+    }
+
+    private static String promotion(@Nullable Long millis) {
+        return millis == null || millis == 0 ? "" : ", promotion takes about " + millis(millis);
+    }
+
+    private static String millis(long millis) {
+        return millis < 1000 ? millis + " ms" : duration(millis / 1000);
     }
 
     private static String state(Link link) {
@@ -129,8 +142,13 @@ final class StatusText {
                 : replica.counts()
                         ? ", counts for the quorum"
                         : ", does not count for the quorum (" + replica.reason() + ")";
+        Long unreceived = replica.receiveLagBytes();
+        Long unapplied = replica.applyLagBytes();
+        String parts = unreceived == null || unapplied == null || replica.lagBytes() == 0
+                ? ""
+                : " (" + scaledSize(unreceived) + " to receive, " + scaledSize(unapplied) + " to apply)";
         return replica.address() + ", " + replica.state() + progress(replica.fullResync()) + ", lag "
-                + lag(replica.lagBytes(), replica.lagMillis()) + counts;
+                + lag(replica.lagBytes(), replica.lagMillis()) + parts + promotion(replica.promotionMillis()) + counts;
     }
 
     /** The lag of a replica according to its primary, which measures both offsets at the same time. */
@@ -159,7 +177,7 @@ final class StatusText {
         if (millis == null || bytes == 0) {
             return scaledSize(bytes);
         }
-        return scaledSize(bytes) + ", " + (millis < 1000 ? millis + " ms" : duration(millis / 1000));
+        return scaledSize(bytes) + ", " + millis(millis);
     }
 
     private static String replicaCheck(ReplicaCheck check) {

@@ -30,7 +30,8 @@ class NodeStatusTest {
             wal_enabled:1
             role:master
             slave0:ip=::1,port=1,state=online,offset=5000,lag=0,lag_bytes=0,lag_millis=0,counts=yes
-            slave1:ip=::1,port=2,state=online,offset=10,lag=0,lag_bytes=4990,lag_millis=61000,counts=no,reason=silent
+            slave1:ip=::1,port=2,state=online,offset=10,lag=0,lag_bytes=4990,lag_millis=61000,counts=no,reason=silent,\
+            receive_lag_bytes=990,apply_lag_bytes=4000,promotion_millis=8000
             master_repl_offset:5000
             repl_backlog_size:4000000000
             repl_backlog_histlen:5000
@@ -64,7 +65,8 @@ class NodeStatusTest {
                 Data       1,001 keys, 178.3 MB of memory, 79.0 GB free on disk
                 Load       1 client, 12,000 commands per second
                 Replicas   ::1:1, online, lag 0 B, counts for the quorum
-                           ::1:2, online, lag 5.0 KB, 61 s, does not count for the quorum (silent)
+                           ::1:2, online, lag 5.0 KB, 61 s (990 B to receive, 4.0 KB to apply), \
+                promotion takes about 8 s, does not count for the quorum (silent)
                 Quorum     ok, 1 of 1 counting replica must acknowledge, committed offset 4900, 100 B uncommitted
                 WAL        5.0 KB covering 10 min, retention 4.0 GB (about 3 h of writes)
                 Backups    last at 2001-09-09T01:46:40Z, 2 h ago; the last attempt failed

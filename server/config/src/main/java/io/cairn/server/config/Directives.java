@@ -356,6 +356,11 @@ public final class Directives {
             .directive(Kind.INTEGER, "min-replicas-ack-timeout", "10000")
             .range(1, MAX_INT)
             .doc("Milliseconds that a reply waits for min-replicas-to-ack replicas before its connection is closed.");
+    public static final Directive MIN_REPLICAS_APPLY_LAG = REPLICATION
+            .directive(Kind.INTEGER, "min-replicas-max-apply-lag", "5000")
+            .range(0, MAX_INT)
+            .doc(
+                    "With min-replicas-to-ack, writes are throttled so that the best replica can apply its WAL within this many milliseconds; 0 disables the limit.");
 
     private static final Section SECURITY = new Section("security");
 

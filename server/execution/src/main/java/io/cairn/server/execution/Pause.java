@@ -1,7 +1,7 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.CommandTable;
@@ -72,9 +72,9 @@ public final class Pause {
     /** Returns the condition that the command must wait for, or null. {@code batch} must be open. */
     public @Nullable Hold hold(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
         State now = state;
-        Keyspace keyspace = batch.context().keyspace();
+        EngineContext context = batch.context();
         boolean onlyReads = entry.is(Flag.READONLY) && !entry.is(Flag.MAY_REPLICATE);
-        boolean slow = !onlyReads && keyspace.isBehind();
+        boolean slow = !onlyReads && isStalled(context, entry);
         if (now == null && !slow && !changesRole || session.kind() == Session.Kind.REPLICA) {
             return null;
         }
@@ -85,7 +85,12 @@ public final class Pause {
         if (changesRole && writes) {
             return new Hold(() -> !changesRole);
         }
-        return slow && writes ? new Hold(() -> !keyspace.isBehind()) : null;
+        return slow && writes ? new Hold(() -> !isStalled(context, entry)) : null;
+    }
+
+    /** Sentinel publishes on the connection that it pings, and a message gives a replica nothing to apply. */
+    private static boolean isStalled(EngineContext context, CommandTable.Entry entry) {
+        return context.keyspace().isBehind() || context.isThrottled() && !entry.is(Flag.PUBSUB);
     }
 
     private static boolean writes(CommandBatch batch, Transaction transaction, CommandTable.Entry entry) {

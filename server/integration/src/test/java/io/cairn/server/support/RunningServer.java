@@ -49,7 +49,12 @@ public final class RunningServer implements AutoCloseable {
 
     /** Starts a server on a clock that the test controls. */
     public static RunningServer start(Clock clock, String... directives) throws IOException {
-        return start(null, clock, directives);
+        return start(null, clock, StepObserver.NONE, directives);
+    }
+
+    /** Starts a server with an observer of its steps. */
+    public static RunningServer start(StepObserver steps, String... directives) throws IOException {
+        return start(null, Clock.SYSTEM, steps, directives);
     }
 
     /** A node of a real cluster, which knows no other yet, and takes none for dead however long the machine stands still. */
@@ -64,11 +69,11 @@ public final class RunningServer implements AutoCloseable {
     public static RunningServer inCluster(ClusterStart cluster, String... directives) throws IOException {
         List<String> all = new ArrayList<>(List.of("--cluster-enabled", "yes"));
         all.addAll(List.of(directives));
-        return start(cluster, Clock.SYSTEM, all.toArray(String[]::new));
+        return start(cluster, Clock.SYSTEM, StepObserver.NONE, all.toArray(String[]::new));
     }
 
-    private static RunningServer start(@Nullable ClusterStart cluster, Clock clock, String... directives)
-            throws IOException {
+    private static RunningServer start(
+            @Nullable ClusterStart cluster, Clock clock, StepObserver steps, String... directives) throws IOException {
         Path directory = Files.createTempDirectory("cairn");
         List<String> args = new ArrayList<>(List.of("--port", "0", "--bind", "127.0.0.1"));
         args.addAll(List.of("--dir", directory.toString(), "--enable-debug-command", "yes", "--io-threads", "2"));
@@ -80,7 +85,7 @@ public final class RunningServer implements AutoCloseable {
         CountDownLatch shutdown = new CountDownLatch(1);
         return new RunningServer(
                 directory,
-                Server.start(configuration, (save, force) -> shutdown.countDown(), StepObserver.NONE, cluster, clock),
+                Server.start(configuration, (save, force) -> shutdown.countDown(), steps, cluster, clock),
                 shutdown);
     }
 

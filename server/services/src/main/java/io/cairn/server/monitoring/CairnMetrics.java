@@ -105,6 +105,11 @@ final class CairnMetrics {
             String address = replica.text("ip") + ":" + replica.text("port");
             add("cairn_replica_lag_bytes", replica.number("lag_bytes"), "replica", address);
             add("cairn_replica_lag_seconds", replica.number("lag_millis") / 1000.0, "replica", address);
+            if (replica.has("promotion_millis")) {
+                add("cairn_replica_receive_lag_bytes", replica.number("receive_lag_bytes"), "replica", address);
+                add("cairn_replica_apply_lag_bytes", replica.number("apply_lag_bytes"), "replica", address);
+                add("cairn_replica_promotion_seconds", replica.number("promotion_millis") / 1000.0, "replica", address);
+            }
         }
         snapshot.forEachNumeric("psync_", (reason, count) -> {
             String decision = DECISIONS.getOrDefault(reason, "full");

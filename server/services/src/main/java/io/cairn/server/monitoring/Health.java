@@ -302,6 +302,13 @@ record Health(List<Problem> problems) {
                             + snapshot.text("quorum_failover_lacks") + ".",
                     "Start them, or attach a new replica in their place.");
         }
+        if (snapshot.number("apply_throttled") == 1) {
+            warning(
+                    found,
+                    "writes_throttled",
+                    "Writes are throttled because no replica applies them fast enough.",
+                    "Check the disks and CPUs of the replicas. A higher min-replicas-max-apply-lag absorbs longer bursts, but makes a failover slower.");
+        }
         if (snapshot.number("quorum_holds_reads") == 1) {
             critical(
                     found,

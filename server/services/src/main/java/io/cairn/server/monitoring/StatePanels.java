@@ -46,7 +46,7 @@ final class StatePanels {
 
     private void replication() {
         if (!snapshot.text("role").equals("master")) {
-            page.table("Primary", "Link", "Last I/O", "Apply lag");
+            page.table("Primary", "Link", "Last I/O", "Apply lag", "Promotion takes");
             page.row(
                     snapshot.text("master_host") + ":" + snapshot.text("master_port"),
                     snapshot.has("master_sync_perc")
@@ -55,22 +55,27 @@ final class StatePanels {
                     snapshot.number("master_last_io_seconds_ago") < 0
                             ? Units.NONE
                             : span(snapshot.number("master_last_io_seconds_ago")) + " ago",
-                    bytes(snapshot.number("apply_lag_bytes")));
+                    bytes(snapshot.number("apply_lag_bytes")),
+                    duration((double) snapshot.number("promotion_millis")));
             page.endTable();
         }
         Collection<InfoValues> replicas = snapshot.groups("slave").values();
         if (replicas.isEmpty()) {
             page.element("p", "No replica is connected.");
         } else {
-            page.table("Replica", "State", "Lag (bytes)", "Lag (time)");
+            page.table("Replica", "State", "Lag (bytes)", "Lag (time)", "Not received", "Apply lag", "Promotion takes");
             for (InfoValues replica : replicas) {
+                boolean reports = replica.has("promotion_millis");
                 page.row(
                         replica.text("ip") + ":" + replica.text("port"),
                         replica.has("sync_perc")
                                 ? fullResync(replica.text("sync_perc"), replica.number("sync_seconds_left"))
                                 : replica.text("state"),
                         bytes(replica.number("lag_bytes")),
-                        duration((double) replica.number("lag_millis")));
+                        duration((double) replica.number("lag_millis")),
+                        reports ? bytes(replica.number("receive_lag_bytes")) : Units.NONE,
+                        reports ? bytes(replica.number("apply_lag_bytes")) : Units.NONE,
+                        reports ? duration((double) replica.number("promotion_millis")) : Units.NONE);
             }
             page.endTable();
         }
@@ -101,6 +106,7 @@ final class StatePanels {
         }
         page.row("Committed offset", number(snapshot.number("committed_repl_offset")));
         page.row("Not yet committed", bytes(snapshot.number("uncommitted_bytes")));
+        page.row("Throttled for apply lag", duration((double) snapshot.number("apply_throttled_millis")));
         page.row("Waiting clients", number(snapshot.number("clients_waiting_for_replicas")));
         page.row(
                 "Mean wait",

@@ -164,6 +164,7 @@ final class ReplicationInfo {
         fields.add("link_reading", link.isReadingPaused() ? 0 : 1);
         fields.add("apply_lag_bytes", engine.applier().lagBytes());
         fields.add("apply_lag_millis", ageMillis(engine.applied()));
+        fields.add("promotion_millis", replication.promotionMillis());
         Applier.Stop stop = engine.applier().stopped();
         if (stop != null) {
             fields.add("apply_stopped_offset", stop.offset());
@@ -208,7 +209,13 @@ final class ReplicationInfo {
         }
     }
 
-    private static InfoValues withState(ReplicaFeed feed, InfoValues replica) {
+    private InfoValues withState(ReplicaFeed feed, InfoValues replica) {
+        long received = feed.received();
+        if (received >= 0) {
+            replica.add("receive_lag_bytes", Math.max(0, engine.offset() - received))
+                    .add("apply_lag_bytes", Math.max(0, received - feed.acknowledged()))
+                    .add("promotion_millis", feed.applyLag().millis());
+        }
         SyncProgress progress = feed.progress();
         if (feed.isCorrupt()) {
             replica.add("corrupt", 1);

@@ -179,7 +179,11 @@ public final class ReplicationService implements AutoCloseable {
         long lagMillis = configuration.number(Directives.MIN_REPLICAS_LAG) * 1000;
         // An idle replica is heard once per second, and Redis too allows for the rest of the last second.
         return new QuorumSettings(
-                cluster.get(), eligibility(), lagMillis == 0 ? timeoutMillis : lagMillis + 999, timeoutMillis);
+                cluster.get(),
+                eligibility(),
+                lagMillis == 0 ? timeoutMillis : lagMillis + 999,
+                timeoutMillis,
+                configuration.number(Directives.MIN_REPLICAS_APPLY_LAG));
     }
 
     private Eligibility eligibility() {

@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * primary's slots once a majority has voted for it.
  *
  * <p>The delay grows by one second for each replica with a higher replication offset. If several primaries fail at
- * once, their shards hold elections one after another, because a node votes only once per epoch. A replica with a
- * corrupt data file ranks after all others, whatever its offset.
+ * once, their shards hold elections one after another, because a node votes only once per epoch. A replica that is
+ * {@linkplain NodePorts#isLastResort the last resort} ranks after all others, whatever its offset.
  *
  * <p>A replica with a large apply lag catches up first, for at most one node timeout, or three if its primary is
  * reachable again. It could not accept writes earlier anyway, and meanwhile the primary can continue, whereas after an
@@ -172,7 +172,7 @@ final class Election {
 
     private long rank(Member former) {
         int replicas = members.replicasOf(former).size();
-        if (ports.isCorrupt() && replicas > 1) {
+        if (ports.isLastResort() && replicas > 1) {
             return replicas + 1L; // The last intact replica needs time to win its election.
         }
         if (guard.applies()) {

@@ -81,8 +81,8 @@ public interface NodePorts {
     /** Returns whether this replica may lack committed writes, for example because it has never reached its primary. */
     boolean mayLackCommittedWrites();
 
-    /** Returns whether a data file of this node is known to be corrupt. */
-    boolean isCorrupt();
+    /** Returns whether this replica has a corrupt data file, or is a member of a quorum and too slow to promote. */
+    boolean isLastResort();
 
     /** Durably stops acknowledging the primaries of earlier epochs. Afterwards {@link #report} shows the result. */
     void fence(Epoch epoch, Runnable fenced);

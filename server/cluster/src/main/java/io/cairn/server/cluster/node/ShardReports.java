@@ -104,11 +104,11 @@ final class ShardReports {
     }
 
     /**
-     * A corrupt replica tells the others that it does not fail over, so that they stand and fetch its writes instead of
+     * A replica that is the last resort tells the others that it does not fail over, so that they stand and fetch its writes instead of
      * yielding to it. It still counts towards the quorum, and stands itself if nobody else does.
      */
     private Report announced(Report own) {
-        if (!ports.isCorrupt() || own.eligibility() != Eligibility.ELIGIBLE) {
+        if (!ports.isLastResort() || own.eligibility() != Eligibility.ELIGIBLE) {
             return own;
         }
         return new Report(

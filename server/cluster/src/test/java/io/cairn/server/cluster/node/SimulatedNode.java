@@ -485,7 +485,7 @@ final class SimulatedNode implements NodePorts {
     }
 
     @Override
-    public boolean isCorrupt() {
+    public boolean isLastResort() {
         return isCorrupt;
     }
 

@@ -97,7 +97,7 @@ final class ImportedWrites {
             context.keyspace().awaitRows();
             batch.begin();
             requireWanted(move);
-            if (!context.isPaused() && !context.keyspace().isBehind()) {
+            if (!context.isPaused() && !context.keyspace().isBehind() && !context.isThrottled()) {
                 return;
             }
             batch.abandon();

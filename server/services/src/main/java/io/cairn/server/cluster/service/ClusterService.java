@@ -367,8 +367,8 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     @Override
-    public boolean isCorrupt() {
-        return replication.get().isCorrupt();
+    public boolean isLastResort() {
+        return replication.get().isLastResort();
     }
 
     @Override
