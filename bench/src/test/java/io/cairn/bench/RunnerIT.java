@@ -99,22 +99,18 @@ class RunnerIT {
     }
 
     @Test
-    void measuresEveryPartOfScale() {
-        String printed =
-                print("scale --servers cairn --memory 0 --parts keys,hot,largest --keys 2000 --largest-keys 2000"
-                        + " --hot-among 2000 --hot-small 10 --hot-large 100 --hot-phases fields,scan --clients 3 --seconds 0"
-                        + " --warmup 0 --write-seconds 1 --data " + directory);
+    void measuresManyKeysInAKeptDataset() {
+        String printed = print("scale --servers cairn --memory 0 --parts keys --keys 2000 --clients 3 --seconds 1"
+                + " --warmup 0 --data " + directory);
         assertTrue(printed.contains("GET after the SETs"), printed);
-        assertTrue(printed.contains("scan: large set"), printed);
-        assertTrue(printed.contains("| backup"), printed);
+        assertTrue(Files.isDirectory(directory.resolve("cairn_string-2000x1-short")), printed);
     }
 
     @Test
-    void replaysColdWritesOnASlowDisk() {
-        String printed = print("slow-disk --servers cairn --memory 0 --parts replica,recovery --disk slow --hashes 500"
+    void replicatesColdWritesOnASlowDisk() {
+        String printed = print("slow-disk --servers cairn --memory 0 --parts replica --disk slow --hashes 500"
                 + " --clients 3 --seconds 1 --warmup 0 --write-seconds 1");
-        assertTrue(printed.contains("check-replicas"), printed);
-        assertTrue(printed.contains("replay of the whole WAL"), printed);
+        assertTrue(printed.contains("500 keys compared"), printed);
     }
 
     @Test

@@ -31,7 +31,7 @@ record Datasets(Path root, Scratch scratch, ProgressOutput progress) {
         }
         progress.status("loading " + directory.getFileName());
         long started = System.nanoTime();
-        Path loading = scratch.directory("loading");
+        Path loading = Files.createTempDirectory(scratch.path(), "loading-");
         Product loader = product.isCairn() ? product : product.with("--rocksdb.write_options.disable_wal", "yes");
         try (ServerProcess server = loader.server(loading, 0)) {
             server.start();

@@ -24,7 +24,9 @@ record DiskSpace(Testbed testbed, SlowDisk disk, Node.Clients clients) {
         Names keys = new Names("json:", count);
         testbed.run("JSON", null, product -> {
             // Kvrocks does not compress unless it is configured to.
-            Product compressing = product.isCairn() ? product : product.with("--rocksdb.compression", "zstd");
+            Product compressing = product.isCairn()
+                    ? product
+                    : product.with("--rocksdb.compression", "zstd", "--rocksdb.compression_start_level", "0");
             try (Node node = testbed.startEmpty(compressing, testbed.megabytes(), disk)) {
                 LongAdder bytes = new LongAdder();
                 testbed.print("SET", node.complete(clients, count, (sequence, random) -> {

@@ -49,15 +49,17 @@ record HotSets(Testbed testbed, SlowDisk disk, Node.Clients clients, long count,
                         KeyScan.count(Contender.of(node.server()), "*none");
                     } else {
                         reads = phase == Phase.KEYS ? keys : fields;
-                        node.complete(clients, PASSES * small, passes(reads, small));
-                        testbed.warmUp(node, clients, uniform(reads, small));
-                        reference = testbed.print(name + ": small set", measure(node, reads, small))
-                                .perSecond();
                         for (int pass = 1; pass <= PASSES; pass++) {
                             testbed.print(name + ": pass " + pass, node.complete(clients, large, passes(reads, large)));
                         }
                     }
                     Measurement hot = measure(node, reads, large);
+                    if (phase != Phase.SCAN) {
+                        // The reference is measured last, so that the JIT compiler does not lower it.
+                        node.complete(clients, PASSES * small, passes(reads, small));
+                        reference = testbed.print(name + ": small set", measure(node, reads, small))
+                                .perSecond();
+                    }
                     testbed.print(name + ": large set", "%.2f of the small set; %s", hot.perSecond() / reference, hot);
                 }
                 testbed.print("condition", "%s", node.condition());

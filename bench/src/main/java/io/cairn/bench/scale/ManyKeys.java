@@ -133,7 +133,7 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
     }
 
     private void plot(Product product, Measurement gets) throws IOException {
-        if (testbed.megabytes() > 0 && disk.equals(SlowDisk.LOCAL)) {
+        if (gets.outcome().done() > 0 && testbed.megabytes() > 0 && disk.equals(SlowDisk.LOCAL)) {
             double ratio = (double) strings.bytes() / (testbed.megabytes() << 20);
             ScaleChart.record(
                     testbed.data(),

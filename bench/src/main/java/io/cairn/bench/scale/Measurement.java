@@ -19,7 +19,7 @@ record Measurement(Load.Outcome outcome, Usage usage) {
     }
 
     private double perRequest(long total) {
-        return (double) total / Math.max(1, outcome.done());
+        return (double) total / outcome.done();
     }
 
     double millis(double percentile) {
@@ -28,6 +28,9 @@ record Measurement(Load.Outcome outcome, Usage usage) {
 
     @Override
     public String toString() {
+        if (outcome.done() == 0) {
+            return "no request completed";
+        }
         return String.format(
                 Locale.ROOT,
                 "%,.0f/s, p99 %,.1f ms; per request: %s µs CPU, %.2f read calls, %,.0f B read, %,.0f B written",

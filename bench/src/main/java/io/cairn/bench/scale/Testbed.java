@@ -10,12 +10,12 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.exceptions.JedisException;
 
@@ -87,18 +87,18 @@ final class Testbed implements AutoCloseable {
     private void run(String title, @Nullable Dataset dataset, List<Product> products, Experiment steps)
             throws IOException, InterruptedException {
         for (Product product : products) {
-            if (dataset != null) {
-                datasets.provide(product, dataset);
-            }
-            if (options.onlyPrepares) {
-                continue;
-            }
             experiment = String.format(Locale.ROOT, "%-8s %s", product.name(), title);
             try {
-                steps.run(product);
-            } catch (IOException | JedisException e) {
+                if (dataset != null) {
+                    datasets.provide(product, dataset);
+                }
+                if (!options.onlyPrepares) {
+                    steps.run(product);
+                }
+            } catch (IOException | JedisException | IllegalStateException e) {
                 hasFailed = true;
-                print("FAILED", "%s %s", e, Arrays.toString(e.getSuppressed()));
+                print("FAILED", "%s", e);
+                Stream.of(e.getSuppressed()).forEach(also -> print("FAILED", "%s", also));
             }
         }
     }
