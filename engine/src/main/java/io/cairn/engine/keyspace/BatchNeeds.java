@@ -61,10 +61,17 @@ public final class BatchNeeds {
 
     /** Counts a visited row, which catches long scans that were not {@linkplain #expectRows declared}. */
     void countRow() {
-        if (--rowsLeft < 0 && !batch.mayWaitForDisk()) {
+        if (--rowsLeft < 0) {
             rowsLeft = Integer.MAX_VALUE;
+            runsLong();
+        }
+    }
+
+    private void runsLong() {
+        if (!batch.mayWaitForDisk()) {
             throw WouldBlockException.INSTANCE;
         }
+        batch.avoidDiskUnderLock(false);
     }
 
     /** Counts an element row that is set or deleted, both as a visited row and as a change. */
@@ -191,8 +198,8 @@ public final class BatchNeeds {
      * @throws WouldBlockException if that is too many for an event loop; the command must be aborted
      */
     public void expectRows(long count) {
-        if (count > ROWS_ON_LOOP_MAX && !batch.mayWaitForDisk()) {
-            throw WouldBlockException.INSTANCE;
+        if (count > ROWS_ON_LOOP_MAX) {
+            runsLong();
         }
     }
 

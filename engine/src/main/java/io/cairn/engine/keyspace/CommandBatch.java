@@ -76,13 +76,22 @@ public final class CommandBatch {
      * WouldBlockException.
      */
     public CommandBatch(EngineContext context, boolean mayWaitForDisk) {
+        this(context, context.newOwner(mayWaitForDisk), mayWaitForDisk, null);
+    }
+
+    /** Creates a batch for dry runs, which owns no stripes and cannot commit. */
+    CommandBatch(EngineContext context, DryRunner dryRunner) {
+        this(context, 0, false, dryRunner);
+    }
+
+    private CommandBatch(EngineContext context, int owner, boolean mayWaitForDisk, @Nullable DryRunner dryRunner) {
         this.context = context;
-        this.owner = context.newOwner(mayWaitForDisk);
-        this.access = new KeyspaceAccess(context, owner, mayWaitForDisk);
+        this.owner = owner;
+        this.held = new HeldStripes(context, owner);
+        this.access = new KeyspaceAccess(context, owner, mayWaitForDisk, held, dryRunner);
         this.log = new BatchEffects(new LogBuffer(!mayWaitForDisk));
         this.mode = new BatchMode(context);
         this.rowAccess = new RowAccess(access, mode, rows, metaIndex, undo, trash, wants, this::holdsAllKeys);
-        this.held = new HeldStripes(context, owner);
         this.isolation = new Isolation(this, context.latestReadMicros);
         this.events = new BatchEvents(context);
         this.dependencies = new BatchDependencies(context.committed(), metas, layout);
@@ -121,6 +130,9 @@ public final class CommandBatch {
      *     reply for the batch's writes
      */
     public long commit() {
+        if (access.isDryRun()) {
+            throw new IllegalStateException("a dry run cannot commit");
+        }
         if (!access.isOpen()) {
             return context.keyspace().state().offset();
         }
@@ -336,7 +348,7 @@ public final class CommandBatch {
 
     /** Takes the key's stripe until the commit; false if another batch has it. */
     public boolean tryLock(int db, byte[] key) {
-        return access.isExclusive() || held.tryTake(KeyHash.of(namespace(db, key), key));
+        return needsNoStripes() || held.tryTake(KeyHash.of(namespace(db, key), key));
     }
 
     /**
@@ -384,8 +396,12 @@ public final class CommandBatch {
         return access.isExclusive() || held.holdsEveryStripe();
     }
 
+    private boolean needsNoStripes() {
+        return access.isExclusive() || access.isDryRun();
+    }
+
     private boolean holds(int hash) {
-        return access.isExclusive() || held.holds(hash);
+        return needsNoStripes() || held.holds(hash);
     }
 
     boolean holds(int db, byte[] key) {
@@ -499,8 +515,7 @@ public final class CommandBatch {
         byte[] row = metas.untrimmed(entry, access);
         return row == null || !SplitRow.isHead(row)
                 ? row
-                : SplitRow.join(
-                        row, current().store().meta(entry.hash, entry.namespace, entry.key, access.readOptions()));
+                : SplitRow.join(row, access.value(entry.hash, entry.namespace, entry.key));
     }
 
     private MetaOverlay.Entry loadAlive(int db, byte[] key) {
@@ -569,7 +584,7 @@ public final class CommandBatch {
                 throw new IllegalStateException("write to a key whose stripe is not held");
             }
             RowStore store = current().store();
-            byte[] stored = store.head(hash, namespace, key, access.readOptions());
+            byte[] stored = access.meta(hash, namespace, key, false, false);
             entry = metas.add(hash, db, namespace, key, stored, store.copiesRows());
             if (entry.original != null && store.copiesRows()) {
                 wants.countLoaded(entry.original);
@@ -603,9 +618,7 @@ public final class CommandBatch {
             row = withValue ? complete(entry) : metas.untrimmed(entry, access);
         } else {
             held.awaitPublication(hash);
-            RowStore store = current().store();
-            ReadOptions options = access.readOptions(mode.isQuiet());
-            row = withValue ? store.meta(hash, namespace, key, options) : store.head(hash, namespace, key, options);
+            row = access.meta(hash, namespace, key, withValue, mode.isQuiet());
         }
         dependencies.read(namespace, hash, row, entry);
         return row;
@@ -630,6 +643,15 @@ public final class CommandBatch {
     /** Returns whether the thread may block, which an event loop may do only in exclusive mode. */
     public boolean mayWaitForDisk() {
         return access.mayWaitForDisk();
+    }
+
+    /**
+     * Sets whether a read that needs the disk throws {@link WouldBlockException} while the batch holds a stripe, as it does on
+     * an event loop. The caller can then release the locks, prefetch the rows and retry the command. The setting is
+     * cleared when a command visits so many rows that a retry would be expensive.
+     */
+    public void avoidDiskUnderLock(boolean avoids) {
+        access.avoidDiskUnderLock(avoids);
     }
 
     // ---- units and effects
@@ -697,7 +719,7 @@ public final class CommandBatch {
      * Adds a command to the unit in the form that replicas and recovery execute: deterministic, with absolute times.
      */
     public void effect(int db, byte[]... args) {
-        if (!mode.isStreaming()) {
+        if (!mode.isStreaming() && !access.isDryRun()) {
             log.effect(db, args);
         }
     }

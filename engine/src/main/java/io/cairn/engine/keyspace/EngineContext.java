@@ -38,6 +38,7 @@ public final class EngineContext {
     private final Clock clock;
     private final Watches watches = new Watches();
     private final CommittedOffset committed = new CommittedOffset();
+    private final RowPrefetcher prefetcher = new RowPrefetcher(this);
     private final AtomicLong systemChanges = new AtomicLong();
     private final LongAdder expiredKeys = new LongAdder();
     private final LongAdder changeCount = new LongAdder();
@@ -114,6 +115,11 @@ public final class EngineContext {
 
     void systemChanged() {
         systemChanges.incrementAndGet();
+    }
+
+    /** Returns the prefetcher for the rows of the current keyspace. */
+    public RowPrefetcher prefetcher() {
+        return prefetcher;
     }
 
     /** Optimistic transactions' watched keys. */

@@ -83,6 +83,10 @@ final class HeldStripes {
         holdsAll = true;
     }
 
+    boolean holdsAny() {
+        return count > 0;
+    }
+
     boolean holdsEveryStripe() {
         return holdsAll;
     }

@@ -1,11 +1,15 @@
 package io.cairn.engine.keyspace;
 
+import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowStore;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A batch's hold on the keyspace lock, and the keyspace that it may use meanwhile. An open batch holds the lock in
- * shared mode, unless it is in exclusive mode, which spans any number of commits.
+ * shared mode, unless it is in exclusive mode, which spans any number of commits. A dry run takes no lock.
+ *
+ * <p>All reads of the batch get their {@link ReadOptions} here.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -13,18 +17,24 @@ final class KeyspaceAccess {
     private final EngineContext context;
     private final int owner;
     private final boolean mayWaitForDisk;
+    private final HeldStripes held;
+    private final @Nullable DryRunner dryRunner;
+    private boolean avoidsDiskUnderLock;
     private @Nullable Keyspace keyspace;
     private boolean open;
     private boolean exclusive;
 
-    KeyspaceAccess(EngineContext context, int owner, boolean mayWaitForDisk) {
+    KeyspaceAccess(
+            EngineContext context, int owner, boolean mayWaitForDisk, HeldStripes held, @Nullable DryRunner dryRunner) {
+        this.held = held;
+        this.dryRunner = dryRunner;
         this.context = context;
         this.owner = owner;
         this.mayWaitForDisk = mayWaitForDisk;
     }
 
     void open() {
-        if (!exclusive) {
+        if (!exclusive && dryRunner == null) {
             context.keyspaceLock.enter(owner);
         }
         open = true;
@@ -33,7 +43,9 @@ final class KeyspaceAccess {
 
     void close() {
         open = false;
-        if (!exclusive) {
+        if (dryRunner != null) {
+            keyspace = null; // an idle runner must not retain a replaced keyspace
+        } else if (!exclusive) {
             context.keyspaceLock.leave(owner);
         }
     }
@@ -85,12 +97,53 @@ final class KeyspaceAccess {
         return mayWaitForDisk || exclusive;
     }
 
+    boolean isDryRun() {
+        return dryRunner != null;
+    }
+
+    void avoidDiskUnderLock(boolean avoids) {
+        avoidsDiskUnderLock = avoids;
+    }
+
     ReadOptions readOptions() {
-        return mayWaitForDisk() ? ReadOptions.DISK : ReadOptions.MEMORY;
+        if (dryRunner != null) {
+            return dryRunner.options();
+        }
+        boolean mayWait = exclusive || mayWaitForDisk && !(avoidsDiskUnderLock && held.holdsAny());
+        return mayWait ? ReadOptions.DISK : ReadOptions.MEMORY;
     }
 
     /** Like {@link #readOptions()}; {@code once} means that the row is unlikely to be read again. */
     ReadOptions readOptions(boolean once) {
         return once ? readOptions().once() : readOptions();
+    }
+
+    /** Reads the stored meta row of a key, or only its head unless {@code withValue}. */
+    byte @Nullable [] meta(int hash, int namespace, byte[] key, boolean withValue, boolean once) {
+        RowStore store = keyspace().store();
+        return dryRunner == null
+                ? meta(store, hash, namespace, key, withValue, readOptions(once))
+                : dryRunner.read(Family.META, options -> meta(store, hash, namespace, key, withValue, options));
+    }
+
+    private static byte @Nullable [] meta(
+            RowStore store, int hash, int namespace, byte[] key, boolean withValue, ReadOptions options) {
+        return withValue ? store.meta(hash, namespace, key, options) : store.head(hash, namespace, key, options);
+    }
+
+    /** Reads the complete meta row of a key whose head is known. */
+    byte @Nullable [] value(int hash, int namespace, byte[] key) {
+        RowStore store = keyspace().store();
+        return dryRunner == null
+                ? store.meta(hash, namespace, key, readOptions())
+                : dryRunner.read(Family.VALUES, options -> store.meta(hash, namespace, key, options));
+    }
+
+    /** Reads a stored row of ROWS, SCORES or SYSTEM. */
+    byte @Nullable [] row(Family family, byte[] key, boolean once) {
+        RowStore store = keyspace().store();
+        return dryRunner == null
+                ? store.get(family, key, readOptions(once))
+                : dryRunner.read(family, options -> store.get(family, key, options));
     }
 }

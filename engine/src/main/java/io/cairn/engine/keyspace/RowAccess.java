@@ -8,6 +8,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.WouldBlockException;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
@@ -54,7 +55,7 @@ public final class RowAccess {
     public byte @Nullable [] get(Family family, byte[] key) {
         wants.countRow();
         byte[] own = rows.of(family).find(key);
-        byte[] row = own == null ? access.keyspace().store().get(family, key, access.readOptions()) : own;
+        byte[] row = own == null ? access.row(family, key, false) : own;
         return row == RowChanges.DELETED ? null : row;
     }
 
@@ -65,9 +66,7 @@ public final class RowAccess {
     public byte @Nullable [] getAndKeep(byte[] key, boolean once) {
         wants.countRow();
         byte[] known = rows.element(key);
-        byte[] row = known == null
-                ? rows.keep(key, access.keyspace().store().get(Family.ROWS, key, access.readOptions(once)))
-                : known;
+        byte[] row = known == null ? rows.keep(key, access.row(Family.ROWS, key, once)) : known;
         return row == RowChanges.DELETED ? null : row;
     }
 
@@ -164,7 +163,15 @@ public final class RowAccess {
 
     /** Allocates a version for a new collection in rows. Versions are never reused within a keyspace. */
     public long newVersion() {
+        endDryRun(); // the rows of a new collection need no reads
         return trash.allocated(access.keyspace().newVersion());
+    }
+
+    /** Aborts the command if this is a dry run, because its further reads would be of no use. */
+    public void endDryRun() {
+        if (access.isDryRun()) {
+            throw WouldBlockException.INSTANCE;
+        }
     }
 
     /** Like {@link #newVersion}, for a collection that is read by point lookups. Its rows are cached when written. */

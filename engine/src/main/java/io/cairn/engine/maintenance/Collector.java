@@ -49,6 +49,7 @@ public final class Collector {
     private record Key(byte[] metaKey, byte[] row) {}
 
     private final EngineContext context;
+    private final SortedPrefetch prefetch;
 
     // A run of consecutive deleted versions that may still occupy disk space: its store, the range [first, end) and its
     // size.
@@ -62,6 +63,7 @@ public final class Collector {
 
     public Collector(EngineContext context) {
         this.context = context;
+        this.prefetch = new SortedPrefetch(context.prefetcher());
     }
 
     /** Returns the number of collections whose rows have been deleted. May be called from any thread. */
@@ -121,6 +123,7 @@ public final class Collector {
     /** Collects the leading versions that fit in one batch, and returns their number. */
     private int collectVersions(Keyspace keyspace, List<byte[]> marks) {
         context.steps().at(Step.BEFORE_COLLECT);
+        prefetch.run(() -> marks, mark -> loadFirstRows(keyspace.store(), version(mark)));
         List<Long> bytes = new ArrayList<>();
         keyspace.maintain(batch -> {
             List<RowRange> large = new ArrayList<>();
@@ -136,6 +139,17 @@ public final class Collector {
         });
         reclaim(keyspace.store(), marks, bytes);
         return bytes.size();
+    }
+
+    /** Loads the blocks at which a version begins. Those of a small version hold all of its rows. */
+    private static void loadFirstRows(RowStore store, long version) {
+        byte[] from = SystemRows.versionStart(version);
+        byte[] to = SystemRows.versionStart(version + 1);
+        for (Family family : List.of(Family.ROWS, Family.SCORES)) {
+            try (RowCursor cursor = store.cursor(family, from, to, ReadOptions.PREFETCH)) {
+                cursor.seekToFirst();
+            }
+        }
     }
 
     /**

@@ -5,10 +5,13 @@ import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.SkippingCursor;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.hash.Hashes;
@@ -27,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,6 +99,7 @@ final class Expirer {
 
     private final List<ExpiredKey> found = new ArrayList<>(); // expired keys that are not yet sorted and queued
     private long dueSinceMillis; // expiry time of the first key queued since the queue was last empty
+    private final SortedPrefetch prefetch;
     private final Deque<ExpiredKey> hashes = new ArrayDeque<>();
     private byte[] from = SystemRows.EMPTY; // where the index scan resumes
     private boolean isAllLookedUp = true;
@@ -106,6 +111,7 @@ final class Expirer {
     Expirer(EngineContext context) {
         this.context = context;
         this.batch = new CommandBatch(context, true);
+        this.prefetch = new SortedPrefetch(context.prefetcher());
     }
 
     /** Keys deleted by active expiry, that is, before a command accessed them. */
@@ -159,6 +165,7 @@ final class Expirer {
                     enqueueFound();
                 }
             }
+            prefetch.run(this::nextEntries, this::load);
             batch.begin(now);
             if (!context.expiresAndEvicts()) {
                 return false; // the node became a replica or was paused after the previous batch
@@ -256,6 +263,23 @@ final class Expirer {
         keysLeft.addAndGet(found.size());
         keys.addAll(found);
         found.clear();
+    }
+
+    /** The entries that the next batch will process. */
+    private List<ExpiredKey> nextEntries() {
+        return Stream.concat(keys.stream().limit(KEYS_PER_TURN), hashes.stream().limit(KEYS_PER_TURN))
+                .toList();
+    }
+
+    /** Loads the meta row of an entry's key. Deleting a key does not need its value. */
+    private void load(ExpiredKey entry) {
+        RowStore store = context.keyspace().store();
+        int hash = KeyHash.of(entry.namespace(), entry.key());
+        if (entry.ofFields()) {
+            store.meta(hash, entry.namespace(), entry.key(), ReadOptions.PREFETCH);
+        } else {
+            store.head(hash, entry.namespace(), entry.key(), ReadOptions.PREFETCH);
+        }
     }
 
     // ---- keys

@@ -11,7 +11,6 @@ import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.Replay;
-import io.cairn.engine.replay.ReplayPrefetcher;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
@@ -131,7 +130,7 @@ public final class DirectoryOpener {
         }
         wal.verify(from);
         long max = ofReplica && !options.memory() ? options.replayBytesMax() : Long.MAX_VALUE;
-        ReplayPrefetcher ahead = ReplayPrefetcher.start(keyspace, executor);
+
         try (Replay replay = new Replay(keyspace, batch, executor, (offset, isSynced) -> {})) {
             while (keyspace.state().offset() - from < max && replay.applyChunk(CHUNK_BYTES)) {
                 // Each call applies one chunk.
@@ -146,8 +145,6 @@ public final class DirectoryOpener {
             stop = new Applier.Stop(e.position(), e.command(), String.valueOf(e.getMessage()));
         } catch (ProtocolException e) {
             throw new IOException("WAL position " + keyspace.state().offset() + ": " + e.getMessage(), e);
-        } finally {
-            ahead.close();
         }
         return keyspace.state().offset() - from;
     }

@@ -1,7 +1,9 @@
 package io.cairn.engine.replay;
 
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.DryRun;
 import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Executes commands from the WAL or a replication stream. It is the engine's interface to the command table.
@@ -24,9 +26,9 @@ public interface CommandExecutor {
     /** Returns whether the command must run while no other batch is in progress. */
     boolean isExclusive(byte[][] args);
 
-    /** Returns whether the command usually needs only the heads of its keys, and not their long values. */
-    default boolean skipsValues(byte[][] args) {
-        return false;
+    /** Returns what loads the rows of the command without executing it, or null if there is no such thing. */
+    default @Nullable DryRun dryRun(int db, byte[][] args) {
+        return null;
     }
 
     /** Passes each key of the command and its database to {@code each}. {@code db} is the selected database. */

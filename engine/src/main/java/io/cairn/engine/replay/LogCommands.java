@@ -21,53 +21,47 @@ public final class LogCommands implements Closeable {
 
     private final StreamInput reader;
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
-    private final RequestDecoder decoder;
+    private final RequestDecoder decoder = RequestDecoder.ofStream();
 
     /** Starts at the reader's position, which must be the start of a command. Closing this object closes the reader. */
     public LogCommands(StreamInput reader) {
-        this(reader, Integer.MAX_VALUE);
-    }
-
-    /** Creates a reader that returns arguments longer than {@code keptBytes} as empty arrays. */
-    LogCommands(StreamInput reader, int keptBytes) {
         this.reader = reader;
-        this.decoder = RequestDecoder.ofStream(keptBytes);
     }
 
     /** Creates a reader of the node's own WAL. */
     public static LogCommands of(WalReader reader) {
-        return of(reader, Integer.MAX_VALUE);
-    }
 
-    static LogCommands of(WalReader reader, int keptBytes) {
-        return new LogCommands(
-                new StreamInput() {
-                    @Override
-                    public long position() {
-                        return reader.position();
-                    }
+        return new LogCommands(new StreamInput() {
+            @Override
+            public long position() {
+                return reader.position();
+            }
 
-                    @Override
-                    public long available() {
-                        return reader.available();
-                    }
+            @Override
+            public long available() {
+                return reader.available();
+            }
 
-                    @Override
-                    public int read(ByteBuffer into) throws IOException {
-                        return reader.read(into);
-                    }
+            @Override
+            public int read(ByteBuffer into) throws IOException {
+                return reader.read(into);
+            }
 
-                    @Override
-                    public void close() throws IOException {
-                        reader.close();
-                    }
-                },
-                keptBytes);
+            @Override
+            public void close() throws IOException {
+                reader.close();
+            }
+        });
     }
 
     /** Returns the position of the next command. */
     public long position() {
         return reader.position() - buffer.remaining();
+    }
+
+    /** Returns the buffered bytes after the last command, which the caller must not modify or consume. */
+    public ByteBuffer upcoming() {
+        return buffer;
     }
 
     /**

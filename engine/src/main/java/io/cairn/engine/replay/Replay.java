@@ -47,6 +47,7 @@ public final class Replay implements Closeable {
         Wal wal = Objects.requireNonNull(keyspace.wal(), "WAL is required");
         this.clock = wal.clock();
         this.commands = LogCommands.of(wal.reader(from));
+        applier.prefetchFrom(commands::upcoming);
     }
 
     /** Applies the whole WAL of a keyspace that is not yet in use. */

@@ -8,13 +8,16 @@ import io.cairn.engine.keyspace.SlotControlRecord;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.resp.RequestTooLargeException;
+import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +90,7 @@ public final class StreamApplier {
     private final RequestDecoder decoder = RequestDecoder.ofStream();
     private final List<Queued> unit = new ArrayList<>();
 
+    private @Nullable StreamPrefetcher prefetcher;
     private int db;
     private int appliedDb;
     private boolean inMulti;
@@ -109,6 +113,11 @@ public final class StreamApplier {
         this.decoded = position;
         this.applied = position;
         this.committed = position;
+    }
+
+    /** Enables prefetching for the commands that follow those passed to {@link #take}; see {@link StreamPrefetcher}. */
+    public void prefetchFrom(Supplier<ByteBuffer> upcoming) {
+        prefetcher = new StreamPrefetcher(batch.context(), executor, upcoming);
     }
 
     /** Returns the database that the stream has selected. */
@@ -175,6 +184,10 @@ public final class StreamApplier {
                 }
             }
             case OTHER -> queue(args);
+        }
+        if (prefetcher != null && prefetcher.advance(end, db)) {
+            commit(nowMillis); // clients may be waiting for the locks of the batch
+            prefetcher.await(end);
         }
         if (!inMulti) {
             complete(end, nowMillis);
@@ -303,7 +316,13 @@ public final class StreamApplier {
         if (!batch.context().primary()) {
             batch.wants().limitUnit(spareBytes());
         }
+        long diskReads = unit.size() > 1 ? DiskReads.ofThread().count() : 0;
+        int prefetched = 1;
         for (int i = 0; i < unit.size(); i++) {
+            if (i >= prefetched && DiskReads.ofThread().count() > diskReads) {
+                prefetched = prefetchUnit(i);
+                diskReads = DiskReads.ofThread().count();
+            }
             Queued command = unit.get(i);
             CommandBatch.Mark before = batch.mark();
             try {
@@ -336,6 +355,18 @@ public final class StreamApplier {
         }
         batch.endUnit();
         batch.replayed(end, db); // per unit, so that any commit of the batch includes the offset
+    }
+
+    /** Loads the rows of the unit's next commands after one had to read from disk. Returns the index after them. */
+    private int prefetchUnit(int from) {
+        int to = Math.min(unit.size(), from + StreamPrefetcher.MAX_COMMANDS);
+        batch.context()
+                .prefetcher()
+                .loadAll(unit.subList(from, to).stream()
+                        .map(command -> executor.dryRun(command.db(), command.args()))
+                        .filter(Objects::nonNull)
+                        .toList());
+        return to;
     }
 
     private Divergence divergence() {

@@ -20,10 +20,12 @@ public final class LargeRows {
 
     /**
      * Installs the calling thread's hook. It receives the size of each large read, and can prevent the read by
-     * throwing.
+     * throwing. Returns the previous hook.
      */
-    public static void ask(LongConsumer hook) {
+    public static LongConsumer ask(LongConsumer hook) {
+        LongConsumer previous = HOOK.get();
         HOOK.set(hook);
+        return previous;
     }
 
     public static void reading(int bytes) {

@@ -13,16 +13,20 @@ public enum ReadOptions {
     /** Like {@link #MEMORY}, for rows that are {@linkplain #once read once}. */
     MEMORY_ONCE,
     /** Like {@link #DISK}, for rows that are {@linkplain #once read once}. */
-    DISK_ONCE;
+    DISK_ONCE,
+    /**
+     * Like {@link #DISK}, for a dry run. The caller holds no key lock, and a command is about to read the rows again.
+     */
+    PREFETCH;
 
     /** Whether the read may block on disk I/O or take a long time. */
     public boolean mayWait() {
-        return this == DISK || this == DISK_ONCE;
+        return this != MEMORY && this != MEMORY_ONCE;
     }
 
     /** Whether the result is cached and the read counts as an access to its key. */
     public boolean fillsCaches() {
-        return this == MEMORY || this == DISK;
+        return this != MEMORY_ONCE && this != DISK_ONCE;
     }
 
     /**
@@ -30,6 +34,6 @@ public enum ReadOptions {
      * because every command on the key reads it.
      */
     public ReadOptions once() {
-        return mayWait() ? DISK_ONCE : MEMORY_ONCE;
+        return this == PREFETCH ? this : mayWait() ? DISK_ONCE : MEMORY_ONCE;
     }
 }

@@ -28,9 +28,9 @@ public interface RowStore extends RowView, RowSink {
         return meta(hash, namespace, key, mode);
     }
 
-    /** Reads a key's complete row into the caches, because another thread is about to need it. */
-    default void prefetch(int hash, int namespace, byte[] key) {
-        meta(hash, namespace, key, ReadOptions.DISK);
+    /** The threads that prefetch rows, or null if this store never reads from a disk. */
+    default @Nullable ReadPool readPool() {
+        return null;
     }
 
     /** Applies the batch atomically. */

@@ -52,6 +52,7 @@ public final class RandomElements {
     private final RandomGenerator random;
 
     private RandomElements(CommandBatch batch, byte[] row, ValueType type, long size, RandomGenerator random) {
+        batch.rows().endDryRun(); // the command will draw other elements
         this.batch = batch;
         this.row = row;
         this.type = type;

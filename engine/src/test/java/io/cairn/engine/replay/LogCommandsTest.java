@@ -40,14 +40,14 @@ class LogCommandsTest {
     }
 
     /** Reads one command with a large value; returns what that is and checks what it took of the heap. */
-    private static byte[] value(int keptBytes, long mostBytes) throws IOException {
+    private static byte[] value(long mostBytes) throws IOException {
         byte[] start = ("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$" + VALUE_BYTES + "\r\n").getBytes(StandardCharsets.US_ASCII);
         ByteBuffer log = ByteBuffer.allocate(start.length + VALUE_BYTES + 2).put(start);
         log.put(log.capacity() - 2, (byte) '\r')
                 .put(log.capacity() - 1, (byte) '\n')
                 .clear();
         var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
-        try (LogCommands commands = new LogCommands(new Input(log), keptBytes)) {
+        try (LogCommands commands = new LogCommands(new Input(log))) {
             long before = threads.getCurrentThreadAllocatedBytes();
             byte[][] args = commands.next();
             long allocated = threads.getCurrentThreadAllocatedBytes() - before;
@@ -61,11 +61,6 @@ class LogCommandsTest {
     /** It comes in many reads, and each that copied what precedes would cost as much as the whole value. */
     @Test
     void readsALargeArgumentIntoOneArray() throws IOException {
-        assertEquals(VALUE_BYTES, value(Integer.MAX_VALUE, 2L * VALUE_BYTES).length);
-    }
-
-    @Test
-    void passesOverALargeArgumentThatIsNotWanted() throws IOException {
-        assertEquals(0, value(1 << 10, VALUE_BYTES / 8).length);
+        assertEquals(VALUE_BYTES, value(2L * VALUE_BYTES).length);
     }
 }

@@ -229,9 +229,7 @@ public final class Server implements AutoCloseable {
         CommandTable named = named(commands);
         table.set(named);
         users.begin();
-        scheduler =
-                new Scheduler(engine.context(), commands, counters, transactions, waiters, pause, scripts::isBusy, (int)
-                        configuration.number(Directives.DISK_THREADS));
+        scheduler = new Scheduler(engine.context(), commands, counters, transactions, waiters, pause, scripts::isBusy);
         replication.replication().feeds().yieldWhile(() -> scheduler.waiting() > 0);
         LogDurability durability = new LogDurability(engine);
         LoopServices services = new LoopServices(
@@ -300,6 +298,7 @@ public final class Server implements AutoCloseable {
         EngineOptions options = settings.options().withClock(clock);
         options.rocks().pool().count(MemoryBudgetInfo::networkBytes); // for as long as the pool exists
         Engine engine = Engine.take(options, executor, steps);
+        engine.context().prefetcher().fixedConcurrency((int) configuration.number(Directives.DISK_THREADS));
         Server server;
         try {
             settings.follow(engine);

@@ -9,6 +9,7 @@ import io.cairn.engine.rows.Gaps;
 import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
@@ -92,6 +93,9 @@ public final class RocksRowStore implements RowStore {
     /** The number of copies that RocksDB makes of a long row while it is flushed. */
     private static final int NATIVE_COPIES = 3;
 
+    /** A smaller size disables the row cache. */
+    private static final long MIN_CACHE_BYTES = 1 << 10;
+
     private static final long MIN_RECLAIM_BYTES = 8 << 20;
 
     private static final long AHEAD_BYTES_MAX = 4 << 20;
@@ -133,17 +137,19 @@ public final class RocksRowStore implements RowStore {
     private final ReadAhead ahead;
     private final TableSizes tables;
     private final @Nullable CacheRefill refill;
+    private final ReadPool readPool;
 
     private RocksRowStore(RocksDatabase database, RocksWriter writer, Path directory, RocksOptions options) {
         this.database = database;
         this.writer = writer;
+        this.readPool = new ReadPool(database.reads());
         this.files = new SstIngester(database, writer, directory);
         this.pacer = new CompactionPacer(database);
         this.buffer = new WriteBuffer(new Flush(), options.writeBufferBytes(), directory, files.flushedFrame());
         this.idle = new IdleCompactor(database, writer, buffer, options);
         this.options = options;
         this.tables = new TableSizes(directory);
-        long cacheBytes = options.rowCacheBytes();
+        long cacheBytes = options.rowCacheBytes() < MIN_CACHE_BYTES ? 0 : options.rowCacheBytes();
         long heapShareBytes = Math.min(cacheBytes, Runtime.getRuntime().maxMemory());
         this.cached = cacheBytes > 0 ? CachedRows.open(cacheBytes, options.pool()) : null;
         this.metas = cached == null ? null : cached.of(RowCache.Kind.METAS);
@@ -330,6 +336,11 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
+    public ReadPool readPool() {
+        return readPool;
+    }
+
+    @Override
     public int touchMetas(int namespace, int[] hashes, int count) {
         return metas == null ? 0 : metas.touch(hashes, count, keys);
     }
@@ -388,7 +399,7 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
-        RangeCache known = ranges;
+        RangeCache known = mode == ReadOptions.PREFETCH ? null : ranges; // ranges are read under the key's lock
         if (known != null && to != null && (family == Family.ROWS || family == Family.SCORES)) {
             requireOpen();
             RowCursor cursor =
@@ -749,6 +760,7 @@ public final class RocksRowStore implements RowStore {
         files.suspendPacing();
         buffer.close();
         ahead.close();
+        readPool.threads().close();
         betweenCommits(writer::close);
         keysRebuilder.close();
         if (refill != null) {

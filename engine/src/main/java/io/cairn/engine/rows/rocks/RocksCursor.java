@@ -27,6 +27,7 @@ final class RocksCursor implements RowCursor {
     private static final byte[] EMPTY = new byte[0];
 
     private final RocksDatabase database;
+    private final ReadOptions mode;
     private final org.rocksdb.ReadOptions options;
     private final @Nullable Slice lower;
     private final @Nullable Slice upper;
@@ -49,6 +50,7 @@ final class RocksCursor implements RowCursor {
             ReadOptions mode,
             long skippedMax) {
         this.database = database;
+        this.mode = mode;
         this.options = new org.rocksdb.ReadOptions();
         options.setMaxSkippableInternalKeys(skippedMax);
         options.setFillCache(mode.fillsCaches());
@@ -72,22 +74,22 @@ final class RocksCursor implements RowCursor {
 
     @Override
     public void seek(byte[] key) {
-        move(at -> at.seek(key));
+        position(at -> at.seek(key));
     }
 
     @Override
     public void seekToFirst() {
-        move(RocksIterator::seekToFirst);
+        position(RocksIterator::seekToFirst);
     }
 
     @Override
     public void seekToLast() {
-        move(RocksIterator::seekToLast);
+        position(RocksIterator::seekToLast);
     }
 
     @Override
     public void seekForPrev(byte[] key) {
-        move(at -> at.seekForPrev(key));
+        position(at -> at.seekForPrev(key));
     }
 
     @Override
@@ -105,6 +107,17 @@ final class RocksCursor implements RowCursor {
     public void prev() {
         requireValid();
         move(RocksIterator::prev);
+    }
+
+    /** Performs a seek. Steps are not measured, because nearly all of them stay within a block. */
+    private void position(Movement seek) {
+        key = null;
+        long begunNanos = database.reads().begin(mode);
+        try {
+            move(seek);
+        } finally {
+            database.reads().end(mode, begunNanos);
+        }
     }
 
     private void move(Movement movement) {

@@ -2,6 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
+import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.ReadOptions;
@@ -78,6 +79,7 @@ public final class RocksDatabase {
             .limit(Family.values().length)
             .toArray(CacheHitEstimator[]::new);
 
+    private final DiskReads reads = new DiskReads();
     private volatile Corruption corruption = new Corruption();
 
     private RocksDatabase(String what, RocksDB db, RocksTuning tuning, List<ColumnFamilyHandle> handles) {
@@ -194,6 +196,10 @@ public final class RocksDatabase {
         return Arrays.asList(handles);
     }
 
+    public DiskReads reads() {
+        return reads;
+    }
+
     public boolean isClosed() {
         return gate.isClosed();
     }
@@ -279,7 +285,12 @@ public final class RocksDatabase {
         }
         int stripe = gate.enter();
         try {
-            return mode.mayWait() ? read(family, key, diskReads) : readMemory(family, key);
+            long begunNanos = reads.begin(mode);
+            try {
+                return mode.mayWait() ? read(family, key, diskReads) : readMemory(family, key);
+            } finally {
+                reads.end(mode, begunNanos);
+            }
         } catch (RocksDBException e) {
             throw reported(RocksFailures.ofRead(e));
         } finally {
@@ -455,6 +466,7 @@ public final class RocksDatabase {
 
     /** Adds statistics under their INFO names. */
     public void stats(Map<String, Long> stats) {
+        reads.stats(stats);
         work("read its statistics", open -> {
             stats.put("memtable_bytes", open.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables"));
             stats.put("sst_bytes", open.getAggregatedLongProperty("rocksdb.total-sst-files-size"));

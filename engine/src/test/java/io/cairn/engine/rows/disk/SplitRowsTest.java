@@ -306,7 +306,7 @@ final class SplitRowsTest {
         assertTrue(blocks < 800, blocks + " blocks were searched");
         assertTrue(SplitRow.isHead(Objects.requireNonNull(bench.store.head(hash, 0, KEY, ReadOptions.MEMORY))));
 
-        bench.store.prefetch(hash, 0, KEY);
+        bench.store.meta(hash, 0, KEY, ReadOptions.PREFETCH);
         readsFromMemory(10_000);
         assertEquals(100, readsFromMemory(100), "attempts resume when values are cached");
     }

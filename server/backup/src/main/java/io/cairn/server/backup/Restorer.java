@@ -172,6 +172,7 @@ public final class Restorer {
         long now = 0;
         ArchivedLog log = new ArchivedLog(plan.parts(), from, plan.position());
         try (LogCommands commands = new LogCommands(log)) {
+            applier.prefetchFrom(commands::upcoming);
             for (byte[][] args = commands.next(); args != null; args = commands.next()) {
                 now = log.millisAt(commands.position());
                 applier.take(args, commands.position(), now);

@@ -39,8 +39,7 @@ public enum Flag {
     RUNS_SCRIPT,
     /** Waits for another node, so it runs on dedicated threads, except in a transaction. Not shown. */
     REMOTE,
-    /** Usually needs only the heads of its keys, so their long values are not prefetched. Not shown. */
-    SKIPS_VALUE,
+
     /** May take long or needs the disk: never runs on an event loop (SAVE, DEBUG SLEEP, KEYS). Not shown. */
     OFF_LOOP;
 

@@ -57,10 +57,11 @@ public final class Directives {
             .fixed()
             .doc(
                     "Number of event loops, which read, execute and answer commands; 0 for one per core, up to 4. Values above 64 count as 64.");
-    public static final Directive DISK_THREADS = NETWORK.directive(Kind.INTEGER, "disk-threads", "16")
-            .range(1, 64)
+    public static final Directive DISK_THREADS = NETWORK.directive(Kind.INTEGER, "disk-threads", "0")
+            .range(0, 128)
             .fixed()
-            .doc("Number of threads for commands that wait for disk I/O.");
+            .doc(
+                    "Number of threads for commands that wait for disk I/O, and also for prefetching; 0 for 16 to 128, depending on the latency of the disk.");
     public static final Directive QUERY_LIMIT = NETWORK.directive(
                     Kind.MEMORY, "client-query-buffer-limit", "1073741824")
             .range(1048576, Long.MAX_VALUE)

@@ -4,6 +4,8 @@ import io.cairn.engine.keyspace.BatchNeeds;
 import io.cairn.engine.keyspace.BlockingBatch;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.keyspace.DryRun;
+import io.cairn.engine.keyspace.RowPrefetcher;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.server.command.CommandTable;
@@ -25,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * a long-running batch holds what the command needs, the thread is released, and another thread resumes the run when
  * that batch has ended.
  *
+ * <p>Rows are read from disk before keys are locked, so that a cold row delays no other client. A command that still
+ * misses under its locks releases them, loads the rows and is retried. After a few misses it keeps the locks and waits.
+ *
  * <p>A keyless command flagged both {@code ADMIN} and {@code OFF_LOOP} (SAVE, DEBUG) runs without an open batch,
  * because it may wait for threads that need exclusive mode. It begins the batch itself if it needs one.
  *
@@ -37,16 +42,25 @@ final class PooledRun implements Recipient {
     /** Retries with additional keys before a command gets the locks of all keys. */
     private static final int MAX_RETRIES = 16;
 
+    /** Prefetches for one command before it may read from disk under its locks. */
+    private static final int MAX_PREFETCHES = 2;
+
+    /** A script reveals its commands one at a time, and each attempt repeats the earlier ones. */
+    private static final int MAX_SCRIPT_PREFETCHES = 4;
+
     private static final String BUSY =
             "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
 
     private final Session session;
     private final List<Request> requests;
     private final long heapBytes;
+    private final boolean mayReturn;
     private final IntPredicate busy;
     private final Completion completion;
     private final ReplyBuffer replies = new ReplyBuffer(new byte[FIRST_BYTES]);
     private int answered; // number of requests
+    private boolean hasStarted;
+
     private long durablePosition;
     private CompletableFuture<?> invalidated =
             CompletableFuture.completedFuture(null); // invalidations that precede the replies
@@ -54,6 +68,7 @@ final class PooledRun implements Recipient {
     // Retry state of the next request.
     private final List<DbKey> wanted = new ArrayList<>(0); // keys that it accessed but did not declare
     private int rounds;
+    private int prefetches;
     private boolean needsAllKeys;
     private boolean needsExclusive;
 
@@ -61,12 +76,20 @@ final class PooledRun implements Recipient {
      * Creates a run.
      *
      * @param heapBytes heap reserved for large values that the first request reads; later requests have no reservation
+     * @param mayReturn whether {@link #run} may return {@link Scheduler#PREFETCHED}
      * @param busy tests whether a lock owner is running a script beyond the busy threshold
      */
-    PooledRun(Session session, List<Request> requests, long heapBytes, IntPredicate busy, Completion completion) {
+    PooledRun(
+            Session session,
+            List<Request> requests,
+            long heapBytes,
+            boolean mayReturn,
+            IntPredicate busy,
+            Completion completion) {
         this.session = session;
         this.requests = requests;
         this.heapBytes = heapBytes;
+        this.mayReturn = mayReturn;
         this.busy = busy;
         this.completion = completion;
     }
@@ -91,12 +114,6 @@ final class PooledRun implements Recipient {
         return requests.subList(answered, requests.size());
     }
 
-    /** Whether the remaining requests may access enough rows for a parallel prefetch to pay off. */
-    boolean namesSeveral() {
-        return requests.size() - answered >= ParallelPrefetch.FEW
-                || requests.get(answered).args().length > ParallelPrefetch.FEW;
-    }
-
     CommandTable.Entry next() {
         return requests.get(answered).entry();
     }
@@ -105,7 +122,7 @@ final class PooledRun implements Recipient {
      * Runs requests until one needs something that no thread should wait for; that request is rolled back.
      *
      * @return what the request needs: the end of another batch (after which this method is called again), the end of a
-     *     pause, or more heap; null if all requests have run
+     *     pause, more heap, or its event loop; null if all requests have run
      */
     @Nullable
     Need run(Worker worker) {
@@ -113,6 +130,13 @@ final class PooledRun implements Recipient {
         worker.answersOnly(this);
         try {
             batch.wants().grantHeap(answered == 0 ? heapBytes : 0);
+            if (!hasStarted) {
+                hasStarted = true;
+                prefetchAll(worker);
+                if (mayReturn && prefetches == 1) {
+                    return Scheduler.PREFETCHED;
+                }
+            }
             while (answered < requests.size()) {
                 Need missing = tryNext(worker);
                 if (missing != null) {
@@ -121,6 +145,7 @@ final class PooledRun implements Recipient {
                 batch.wants().grantHeap(0);
                 wanted.clear();
                 rounds = 0;
+                prefetches = 0;
                 needsAllKeys = false;
                 needsExclusive = false;
             }
@@ -128,6 +153,47 @@ final class PooledRun implements Recipient {
         } finally {
             finish(worker);
         }
+    }
+
+    /** Loads the rows of a pipeline, or of a single command that would otherwise miss under its locks. */
+    private void prefetchAll(Worker worker) {
+        RowPrefetcher prefetcher = worker.batch().context().prefetcher();
+        if (!prefetcher.hasDisk()) {
+            return;
+        }
+        Request first = requests.get(0);
+        if (requests.size() > 1) {
+            prefetcher.loadAll(DryRuns.of(session.db(), requests));
+        } else if (worker.requirements().isExec(first.entry()) || DryRuns.needsLocks(prefetcher, session.db(), first)) {
+            prefetch(worker, first, null);
+        }
+    }
+
+    /** Loads the rows of a request, or of the command at which its script has missed. No keys may be locked. */
+    private void prefetch(Worker worker, Request request, @Nullable DryRun ofScript) {
+        RowPrefetcher prefetcher = worker.batch().context().prefetcher();
+        boolean isComplete;
+        if (ofScript != null) {
+            isComplete = prefetcher.load(ofScript);
+        } else if (worker.requirements().isExec(request.entry())) {
+            prefetcher.loadAll(DryRuns.of(
+                    session.db(),
+                    session.transaction(),
+                    worker.batch().context().keyspace().state().databases()));
+            isComplete = true;
+        } else {
+            DryRun run = DryRuns.of(request.entry(), session.db(), request.args());
+            isComplete = run != null && prefetcher.load(run);
+        }
+        prefetches = isComplete ? prefetches + 1 : Integer.MAX_VALUE;
+    }
+
+    /** Whether the request may be rolled back once more because of a cache miss. */
+    private boolean avoidsDisk(Worker worker, Request request) {
+        Requirements requirements = worker.requirements();
+        return prefetches < (requirements.runsScript(session, request.entry()) ? MAX_SCRIPT_PREFETCHES : MAX_PREFETCHES)
+                && !needsAllKeys
+                && !requirements.leavesLoop(session, request.entry(), request.args());
     }
 
     /** Commits the remaining changes and restores the batch to its initial state. */
@@ -168,9 +234,16 @@ final class PooledRun implements Recipient {
             return answered(worker, worker.runLocked(session, entry, request.args()));
         }
         while (!needsExclusive) {
-            Reply reply = needsAllKeys
-                    ? worker.runWithAllKeys(session, entry, request.args())
-                    : worker.run(session, entry, request.args(), wanted);
+            boolean avoidsDisk = avoidsDisk(worker, request);
+            Reply reply;
+            batch.avoidDiskUnderLock(avoidsDisk);
+            try {
+                reply = needsAllKeys
+                        ? worker.runWithAllKeys(session, entry, request.args())
+                        : worker.run(session, entry, request.args(), wanted);
+            } finally {
+                batch.avoidDiskUnderLock(false);
+            }
             Need need = worker.need();
             if (reply != null || need instanceof Need.Until) {
                 return reply == null ? parked(worker, need) : answered(worker, reply);
@@ -178,6 +251,10 @@ final class PooledRun implements Recipient {
             worker.commit();
             if (need instanceof BatchNeeds.Heap heap) {
                 return more(heap, maxBytes);
+            }
+            if (avoidsDisk && (need == Need.Place.DISK || need instanceof DryRuns.ScriptMiss)) {
+                prefetch(worker, request, need instanceof DryRuns.ScriptMiss miss ? miss.command() : null);
+                continue;
             }
             if (need instanceof BatchNeeds.Key more) {
                 wanted.add(more.key());

@@ -1,7 +1,6 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.BlockingBatch;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.rows.Need;
 import io.cairn.server.blocking.Waiters;
@@ -29,6 +28,12 @@ import org.slf4j.LoggerFactory;
  * <p><i>Thread-safe.</i>
  */
 public final class Scheduler implements AutoCloseable {
+    /**
+     * The rows of a command are loaded, and its event loop should retry it. There it shares a commit with other commands,
+     * whereas many pool threads would queue for the lock of one large collection.
+     */
+    public static final Need PREFETCHED = new Need() {};
+
     private static final Logger LOG = LoggerFactory.getLogger(Scheduler.class);
     private static final long MEMORY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -38,7 +43,7 @@ public final class Scheduler implements AutoCloseable {
     private final IntPredicate busy;
 
     /**
-     * Starts the pool with {@code size} disk threads. {@code busy} tests whether a lock owner is running a script
+     * Creates the pool. {@code busy} tests whether a lock owner is running a script
      * beyond the busy threshold.
      */
     public Scheduler(
@@ -48,15 +53,13 @@ public final class Scheduler implements AutoCloseable {
             Transactions transactions,
             Waiters waiters,
             Pause pause,
-            IntPredicate busy,
-            int size) {
+            IntPredicate busy) {
         this.transactions = transactions;
         this.busy = busy;
         pool = new WorkerPool(
                 context,
                 batch -> new Worker(
-                        batch, counters, counters.newThread(table.all().size()), transactions, waiters, pause),
-                size);
+                        batch, counters, counters.newThread(table.all().size()), transactions, waiters, pause));
         conditions = new ConditionPoller(() -> pool.refuseScripts(busy));
         context.changes(new ReadyKeys(waiters, pool, conditions));
     }
@@ -70,9 +73,11 @@ public final class Scheduler implements AutoCloseable {
      * Runs a session's commands sequentially and then calls {@code completion}.
      *
      * @param heapBytes heap reserved for the large values that the first command reads in full
+     * @param mayReturn whether a single command that takes locks may instead be returned with {@link #PREFETCHED}
      */
-    public void submit(Session session, List<Request> requests, long heapBytes, Completion completion) {
-        schedule(new PooledRun(session, requests, heapBytes, busy, completion));
+    public void submit(
+            Session session, List<Request> requests, long heapBytes, boolean mayReturn, Completion completion) {
+        schedule(new PooledRun(session, requests, heapBytes, mayReturn, busy, completion));
     }
 
     /** Number of clients waiting for a thread. */
@@ -111,7 +116,7 @@ public final class Scheduler implements AutoCloseable {
     private void run(Worker worker, PooledRun run) {
         Need missing = null;
         try {
-            readAhead(worker.batch(), run);
+
             missing = run.run(worker);
             if (missing instanceof BlockingBatch blockingBatch) {
                 park(() -> blockingBatch.isOver() || busy.test(blockingBatch.owner()), () -> schedule(run));
@@ -121,22 +126,6 @@ public final class Scheduler implements AutoCloseable {
             run.fail(worker, e);
         }
         complete(run, missing);
-    }
-
-    /** Prefetches the rows of the commands in parallel, using idle threads only. */
-    private void readAhead(CommandBatch batch, PooledRun run) {
-        int idle = pool.idle();
-        if (idle <= 0 || !run.namesSeveral() || lane(run.session(), run.next()) != WorkerPool.Lane.DISK) {
-            return;
-        }
-        ParallelPrefetch reads =
-                ParallelPrefetch.of(batch.context(), run.session().db(), run.left());
-        if (reads != null) {
-            for (int i = Math.min(idle, reads.size() / 2); i > 0; i--) {
-                pool.add(WorkerPool.Lane.DISK, helper -> reads.run(pool::isWanted));
-            }
-            reads.run(() -> false);
-        }
     }
 
     /** Delivers the replies once pending invalidations are sent. Retries when out of memory, which may be transient. */

@@ -3,7 +3,9 @@ package io.cairn.server.execution;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.keyspace.DryRun;
 import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.acl.Denial;
@@ -82,9 +84,21 @@ public final class ScriptCalls implements ScriptedCommands {
         }
         Reply reply = limits.contains(Limit.HAS_MIGRATED)
                 ? runContained(batch, session, entry, args)
-                : calls.runWithin(batch, session, entry, args);
+                : runRetryable(batch, session, entry, args);
         batch.wants().heldBytes(held); // the script copies the reply to off-heap memory
         return reply;
+    }
+
+    /** Runs a command, and on a pool thread names it if it misses, so that its rows can be loaded before the retry. */
+    private Reply runRetryable(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
+        try {
+            return calls.runWithin(batch, session, entry, args);
+        } catch (WouldBlockException e) {
+            DryRun run = e.need() == Need.Place.DISK && batch.mayWaitForDisk()
+                    ? DryRuns.of(entry, session.db(), args)
+                    : null;
+            throw run == null ? e : new WouldBlockException(new DryRuns.ScriptMiss(run));
+        }
     }
 
     /** Rolls back only this command if it aborts the script, because the earlier ones will be committed. */

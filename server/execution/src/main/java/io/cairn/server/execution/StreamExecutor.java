@@ -1,6 +1,7 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.DryRun;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.UnexecutableException;
 import io.cairn.server.command.Call;
@@ -128,9 +129,9 @@ public final class StreamExecutor implements CommandExecutor {
     }
 
     @Override
-    public boolean skipsValues(byte[][] args) {
+    public @Nullable DryRun dryRun(int db, byte[][] args) {
         CommandTable.Entry entry = find(args);
-        return entry != null && entry.is(Flag.SKIPS_VALUE);
+        return entry == null ? null : DryRuns.of(entry, db, args);
     }
 
     @Override

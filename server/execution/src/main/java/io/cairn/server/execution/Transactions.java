@@ -139,16 +139,15 @@ public final class Transactions {
         int databases = context.keyspace().state().databases();
         int db = session.db();
         for (Transaction.Queued queued : session.transaction().queue()) {
-            if (queued.entry().command().name().equals("select")) {
-                db = selected(queued.args(), databases, db);
-            }
+            db = selectedAfter(queued, databases, db);
             queued.entry().collectKeys(databases, db, queued.args(), into);
         }
         session.watched().collect(into);
     }
 
-    private static int selected(byte[][] args, int databases, int db) {
-        long wanted = Numbers.parseLongOr(args[1], -1);
+    /** The database that is selected after a queued command. */
+    static int selectedAfter(Transaction.Queued queued, int databases, int db) {
+        long wanted = queued.entry().command().name().equals("select") ? Numbers.parseLongOr(queued.args()[1], -1) : -1;
         return wanted >= 0 && wanted < databases ? (int) wanted : db;
     }
 

@@ -2,29 +2,22 @@ package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.wal.ThreadEnd;
-import java.util.ArrayList;
-import java.util.Collection;
+import io.cairn.engine.keyspace.RowPrefetcher;
+import io.cairn.engine.rows.ElasticPool;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The threads for commands that wait for the disk or for other batches, or that run for a long time.
  *
  * <p>The threads are divided into {@linkplain Lane lanes}, so that one kind of command cannot starve another. The disk
- * lane has many threads, because a disk serves many reads concurrently.
- *
- * <p>A failing task does not terminate its thread.
+ * lane has as many threads as the latency of the disk calls for ({@link RowPrefetcher#concurrency}).
  *
  * <p><i>Thread-safe.</i>
  */
@@ -66,63 +59,55 @@ final class WorkerPool implements AutoCloseable {
         }
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(WorkerPool.class);
     private static final int FEW_THREADS = 4;
     private static final int MAX_SCRIPT_THREADS = 16;
 
-    private final Map<Lane, BlockingQueue<Optional<Task>>> queues = new EnumMap<>(Lane.class);
-    private final List<Thread> threads = new ArrayList<>();
-    private final List<Integer> scriptBatches = new ArrayList<>();
-    private final AtomicInteger idleDisks = new AtomicInteger();
+    private final Map<Lane, ElasticPool<Task>> pools = new EnumMap<>(Lane.class);
+    private final List<Integer> scriptBatches = new CopyOnWriteArrayList<>();
+    private final RowPrefetcher prefetcher;
 
-    /** {@link Thread#start} waits for the new thread, which would delay the server's startup. */
-    private final Thread starter = new Thread(() -> threads.forEach(Thread::start), "worker-start");
-
-    /** Starts all lanes, with {@code size} disk threads; {@code workers} creates the worker for a batch. */
-    WorkerPool(EngineContext context, Function<CommandBatch, Worker> workers, int size) {
+    /** Creates the lanes, whose threads start on demand; {@code workers} creates the worker for a batch. */
+    WorkerPool(EngineContext context, Function<CommandBatch, Worker> workers) {
+        prefetcher = context.prefetcher();
         for (Lane lane : Lane.values()) {
-            BlockingQueue<Optional<Task>> queue = new LinkedBlockingQueue<>();
-            queues.put(lane, queue);
-            for (int i = 1; i <= lane.size(size); i++) {
-                CommandBatch batch = new CommandBatch(context, true);
-                if (lane == Lane.SCRIPT) {
-                    scriptBatches.add(batch.owner());
-                }
-                Worker worker = workers.apply(batch);
-                Thread thread = new Thread(
-                        null,
-                        () -> work(worker, queue, lane == Lane.DISK ? idleDisks : new AtomicInteger()),
-                        lane.threads + "-" + i,
-                        Worker.STACK_BYTES);
-                thread.setDaemon(true);
-                threads.add(thread);
-            }
+            pools.put(
+                    lane,
+                    new ElasticPool<>(
+                            lane.threads,
+                            Worker.STACK_BYTES,
+                            () -> runner(lane, workers.apply(new CommandBatch(context, true)))));
         }
-        starter.setDaemon(true);
-        starter.start();
+    }
+
+    private Consumer<Task> runner(Lane lane, Worker worker) {
+        if (lane == Lane.SCRIPT) {
+            scriptBatches.add(worker.batch().owner());
+        }
+        worker.begin();
+        return task -> {
+            try {
+                task.run(worker);
+            } finally {
+                worker.batch().abandon();
+            }
+        };
     }
 
     void add(Lane lane, Task task) {
-        queue(lane).add(Optional.of(task));
+        pool(lane).add(task, size(lane));
     }
 
-    private BlockingQueue<Optional<Task>> queue(Lane lane) {
-        return Objects.requireNonNull(queues.get(lane), "every lane has a queue");
+    private int size(Lane lane) {
+        return lane.size(prefetcher.concurrency());
+    }
+
+    private ElasticPool<Task> pool(Lane lane) {
+        return Objects.requireNonNull(pools.get(lane), "every lane has a pool");
     }
 
     /** Number of clients waiting for a thread in any lane. */
     public int waiting() {
-        return queues.values().stream().mapToInt(Collection::size).sum();
-    }
-
-    /** Number of idle disk threads, less the tasks queued for them. */
-    int idle() {
-        return idleDisks.get() - queue(Lane.DISK).size();
-    }
-
-    /** Whether tasks are waiting for a disk thread. */
-    boolean isWanted() {
-        return idleDisks.get() == 0 && !queue(Lane.DISK).isEmpty();
+        return pools.values().stream().mapToInt(ElasticPool::waiting).sum();
     }
 
     /**
@@ -131,57 +116,16 @@ final class WorkerPool implements AutoCloseable {
      * @param busy tests whether a lock owner is running a script beyond the busy threshold
      */
     void refuseScripts(IntPredicate busy) {
-        BlockingQueue<Optional<Task>> queue = queue(Lane.SCRIPT);
-        if (!queue.isEmpty() && scriptBatches.stream().allMatch(busy::test)) {
-            for (Optional<Task> next = queue.poll(); next != null; next = queue.poll()) {
-                queue(Lane.DISK).add(next.map(Task::refused));
-            }
+        ElasticPool<Task> scripts = pool(Lane.SCRIPT);
+        if (scripts.waiting() > 0 && scriptBatches.stream().filter(busy::test).count() >= size(Lane.SCRIPT)) {
+            scripts.drain().forEach(task -> add(Lane.DISK, task.refused()));
         }
-    }
-
-    private static void work(Worker worker, BlockingQueue<Optional<Task>> tasks, AtomicInteger idle) {
-        worker.begin();
-        boolean more = true;
-        while (more) {
-            try {
-                more = runNext(worker, tasks, idle);
-            } catch (InterruptedException e) {
-                LOG.warn("ignoring unexpected interrupt", e);
-            } catch (RuntimeException | Error e) {
-                LOG.error("worker thread task failed", e);
-            }
-        }
-    }
-
-    /**
-     * A separate method, so that an idle thread keeps no reference to its last task, which may hold a large request.
-     */
-    private static boolean runNext(Worker worker, BlockingQueue<Optional<Task>> tasks, AtomicInteger idle)
-            throws InterruptedException {
-        idle.incrementAndGet();
-        Optional<Task> next;
-        try {
-            next = tasks.take();
-        } finally {
-            idle.decrementAndGet();
-        }
-        try {
-            next.ifPresent(task -> task.run(worker));
-        } finally {
-            worker.batch().abandon();
-        }
-        return next.isPresent();
     }
 
     /** Drops the queued commands and waits for those in progress and for the threads to exit. */
     @Override
     public void close() {
-        ThreadEnd.await(starter);
-        // Do not interrupt: that would close the WAL's file channels under a thread that is writing.
-        queues.values().forEach(Collection::clear);
-        threads.forEach(thread -> queues.values().forEach(queue -> queue.add(Optional.empty())));
-        threads.stream()
-                .filter(thread -> !Thread.currentThread().equals(thread)) // SHUTDOWN runs on one of them
-                .forEach(ThreadEnd::await);
+        pools.values().forEach(ElasticPool::stop);
+        pools.values().forEach(ElasticPool::close);
     }
 }

@@ -8,9 +8,11 @@ import io.cairn.engine.rows.Need;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Reply;
+import io.cairn.server.execution.Completion;
 import io.cairn.server.execution.Pause;
 import io.cairn.server.execution.Request;
 import io.cairn.server.execution.Requirements;
+import io.cairn.server.execution.Scheduler;
 import io.cairn.server.execution.Worker;
 import io.cairn.server.heap.HeapShare;
 import io.cairn.server.resp.ReplyBuffer;
@@ -99,6 +101,8 @@ final class ClientRun {
 
     private List<Request> leaving = List.of();
     private boolean wasSlowed; // exempts the next command from throttling
+    private boolean mayReturn; // the leaving command can run on this loop once its rows are cached
+    private boolean wasPrefetched; // the next command has returned from the pool, and does not do so again
     private @Nullable Runnable early; // a deferred reply that arrived before the command returned from the pool
     private final Queue<Runnable> between = new ArrayDeque<>(0); // run when the session returns from the pool
 
@@ -296,6 +300,7 @@ final class ClientRun {
     }
 
     private void refuse(CommandTable.@Nullable Entry entry, Reply answer) {
+        wasPrefetched = false;
         if (answer instanceof Reply.Error error) {
             loop.counters().error(error.text());
             if (entry != null) {
@@ -311,7 +316,7 @@ final class ClientRun {
     private void run(CommandTable.Entry entry, byte[][] args) {
         Session session = connection.session();
         Need missing = loop.services().pause().hold(worker.batch(), session, entry, args);
-        if (missing == null && !wasSlowed) {
+        if (missing == null && !wasSlowed && !wasPrefetched) {
             missing = loop.slows(entry);
         }
         wasSlowed = false;
@@ -322,11 +327,14 @@ final class ClientRun {
             missing = Need.Place.DISK;
         }
         Reply reply = null;
+        mayReturn = false;
         if (missing == null) {
             reply = worker.run(session, entry, args, List.of());
             missing = worker.need();
+            mayReturn = !wasPrefetched && (missing == Need.Place.DISK || missing instanceof BlockingBatch);
         }
         if (reply != null) {
+            wasPrefetched = false;
             answer(entry, reply);
         } else {
             await(missing, new Request(entry, args));
@@ -488,18 +496,13 @@ final class ClientRun {
         state = State.ELSEWHERE;
         List<Request> requests = leaving;
         leaving = List.of();
-        loop.counters().commandsOffLoop.add(requests.size());
+        loop.counters().commandsOffLoop.add(requests.size() - (wasPrefetched ? 1 : 0));
         boolean writes = requests.stream().anyMatch(each -> requirements.mayChange(each.entry()));
+        Scheduler scheduler = loop.services().scheduler();
+        Completion completion = (replies, upTo, left, missing) ->
+                connection.inLoop(() -> ranElsewhere(requests, replies, upTo, left, missing));
         room.whenGranted(
-                writes,
-                bytes -> loop.services()
-                        .scheduler()
-                        .submit(
-                                connection.session(),
-                                requests,
-                                bytes,
-                                (replies, upTo, left, missing) ->
-                                        connection.inLoop(() -> ranElsewhere(requests, replies, upTo, left, missing))));
+                writes, bytes -> scheduler.submit(connection.session(), requests, bytes, mayReturn, completion));
     }
 
     /**
@@ -516,6 +519,7 @@ final class ClientRun {
         if (isRetry) {
             sameRequest();
         }
+        wasPrefetched = missing == Scheduler.PREFETCHED;
         for (int i = left.size() - 1; i >= 0; i--) {
             putBack(left.get(i));
         }

@@ -189,8 +189,8 @@ final class ScriptRun {
         } else if (abandoned == null && batch.isExclusive() && isLong(busyMillis.getAsLong())) {
             abandoned = CommandException.abortingTransaction(
                     "ERR exclusive script aborted after busy-reply-threshold milliseconds script: " + name);
-        } else if (abandoned == null && !batch.mayWaitForDisk() && nanos() > LOOP_NANOS) {
-            abandoned = WouldBlockException.INSTANCE;
+        } else if (abandoned == null && nanos() > LOOP_NANOS && !leave()) {
+            batch.avoidDiskUnderLock(false); // a retry would repeat too much work
         }
         return abandoned != null;
     }

@@ -6,8 +6,10 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.server.Server;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.support.SlowReads;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The process of a {@link ServerChild}: a server that halts at the step named by the property {@code crash.step}, on
  * the occurrence given by {@code crash.passage}. With {@code crash.way}, the thread instead hangs or fails at that
- * step.
+ * step. A server with {@link SlowReads#TINY_CACHES} also has slow reads.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -39,6 +41,9 @@ final class CrashChild {
         try {
             Configuration configuration = new Configuration();
             ConfigFile.load(configuration, args);
+            if (List.of(args).containsAll(SlowReads.TINY_CACHES)) {
+                var unused = new SlowReads(Long.getLong("crash.passage", 0));
+            }
             Server server = Server.start(configuration, (save, force) -> exit(), observer());
             Runtime.getRuntime().addShutdownHook(new Thread(() -> close(server)));
             out.println(server.port());

@@ -9,6 +9,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.Step;
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
+import io.cairn.server.support.SlowReads;
 import io.cairn.snapshot.peer.RespClient;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Repeatedly injects failures into a primary and its replica on the same directories, under commands of all families.
  * After each restart, all acknowledged writes are present, none is partially applied, and a replica that was in sync
- * resumes without a full resync.
+ * resumes without a full resync. With an odd seed, the disk store has tiny caches and slow reads.
  */
 @Tag("production")
 class TortureIT {
@@ -88,6 +89,9 @@ class TortureIT {
         replicaData = path.resolve("other");
         directives = new ArrayList<>(Aftermath.DIRECTIVES);
         directives.addAll(List.of("--engine", engine));
+        if (engine.equals("rocksdb") && seed % 2 != 0) {
+            directives.addAll(SlowReads.TINY_CACHES);
+        }
         directives.addAll(List.of("--repl-ping-replica-period", "3600"));
         directives.addAll(List.of("--wal-retention-bytes", "300000"));
         for (int i = 0; i < WRITERS; i++) {

@@ -437,7 +437,7 @@ final class FailedCommitIT {
         Waiters waiters = new Waiters();
         Pause pause = new Pause();
         try (Scheduler scheduler =
-                new Scheduler(context, table, counters, transactions, waiters, pause, owner -> false, 1)) {
+                new Scheduler(context, table, counters, transactions, waiters, pause, owner -> false)) {
             LoopServices services = new LoopServices(
                     context,
                     table,

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.support.RawClient;
 import io.cairn.server.support.RunningServer;
+import io.cairn.server.support.SlowReads;
+import io.cairn.wal.PeriodicTask;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -80,6 +82,23 @@ final class SerializabilityIT {
         try (RunningServer server = RunningServer.inMemory("--io-threads", "4")) {
             server.reluctant(new Random(seed), 20);
             check(play(server, seed, false));
+        }
+    }
+
+    @Seeded(runs = 1, longRuns = 50)
+    void withSlowReads(long seed) throws Exception {
+        try (SlowReads slow = new SlowReads(seed);
+                RunningServer server = slow.start("--io-threads", "4")) {
+            // The few keys of this test would otherwise stay in the memtable.
+            PeriodicTask flushes =
+                    new PeriodicTask("flushes", 10, server.context().keyspace().store()::flush);
+            flushes.start();
+            try {
+                check(play(server, seed, false));
+            } finally {
+                flushes.stop();
+                flushes.join();
+            }
         }
     }
 

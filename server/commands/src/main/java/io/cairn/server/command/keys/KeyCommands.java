@@ -7,7 +7,6 @@ import static io.cairn.server.command.Flag.LOADING;
 import static io.cairn.server.command.Flag.MOVABLEKEYS;
 import static io.cairn.server.command.Flag.OFF_LOOP;
 import static io.cairn.server.command.Flag.READONLY;
-import static io.cairn.server.command.Flag.SKIPS_VALUE;
 import static io.cairn.server.command.Flag.STALE;
 import static io.cairn.server.command.Flag.WHOLE_KEYSPACE;
 import static io.cairn.server.command.Flag.WRITE;
@@ -37,27 +36,27 @@ public final class KeyCommands {
     public static List<Command> commands() {
         return List.of(
                 Command.of("del", -2, KeyNameCommands::delete)
-                        .flags(WRITE, SKIPS_VALUE)
+                        .flags(WRITE)
                         .keys(KeySpec.range(1, -1, 1, RM, DELETE))
                         .group("generic")
                         .build(),
                 Command.of("unlink", -2, KeyNameCommands::delete)
-                        .flags(WRITE, FAST, SKIPS_VALUE)
+                        .flags(WRITE, FAST)
                         .keys(KeySpec.range(1, -1, 1, RM, DELETE))
                         .group("generic")
                         .build(),
                 Command.of("exists", -2, KeyNameCommands::exists)
-                        .flags(READONLY, FAST, SKIPS_VALUE)
+                        .flags(READONLY, FAST)
                         .keys(KeySpec.range(1, -1, 1, RO))
                         .group("generic")
                         .build(),
                 Command.of("touch", -2, KeyNameCommands::touch)
-                        .flags(READONLY, FAST, SKIPS_VALUE)
+                        .flags(READONLY, FAST)
                         .keys(KeySpec.range(1, -1, 1, RO))
                         .group("generic")
                         .build(),
                 Command.of("type", 2, KeyNameCommands::type)
-                        .flags(READONLY, FAST, SKIPS_VALUE)
+                        .flags(READONLY, FAST)
                         .keys(KeySpec.one(1, RO))
                         .group("generic")
                         .build(),
@@ -85,50 +84,50 @@ public final class KeyCommands {
                         .build(),
                 Command.of("expire", -3, Deadlines::expire)
                         .logs("PEXPIREAT key unix-time-milliseconds [NX|XX|GT|LT]", "DEL key", "UNLINK key")
-                        .flags(WRITE, FAST, SKIPS_VALUE)
+                        .flags(WRITE, FAST)
                         .keys(KeySpec.one(1, RW, UPDATE))
                         .group("generic")
                         .build(),
                 Command.of("pexpire", -3, Deadlines::pexpire)
                         .logs("PEXPIREAT key unix-time-milliseconds [NX|XX|GT|LT]", "DEL key", "UNLINK key")
-                        .flags(WRITE, FAST, SKIPS_VALUE)
+                        .flags(WRITE, FAST)
                         .keys(KeySpec.one(1, RW, UPDATE))
                         .group("generic")
                         .build(),
                 Command.of("expireat", -3, Deadlines::expireat)
                         .logs("PEXPIREAT key unix-time-milliseconds [NX|XX|GT|LT]", "DEL key", "UNLINK key")
-                        .flags(WRITE, FAST, SKIPS_VALUE)
+                        .flags(WRITE, FAST)
                         .keys(KeySpec.one(1, RW, UPDATE))
                         .group("generic")
                         .build(),
                 Command.of("pexpireat", -3, Deadlines::pexpireat)
                         .logs("PEXPIREAT key unix-time-milliseconds [NX|XX|GT|LT]", "DEL key", "UNLINK key")
-                        .flags(WRITE, FAST, SKIPS_VALUE)
+                        .flags(WRITE, FAST)
                         .keys(KeySpec.one(1, RW, UPDATE))
                         .group("generic")
                         .build(),
                 Command.of("ttl", 2, Deadlines::ttl)
-                        .flags(READONLY, FAST, SKIPS_VALUE)
+                        .flags(READONLY, FAST)
                         .keys(KeySpec.one(1, RO, ACCESS))
                         .group("generic")
                         .build(),
                 Command.of("pttl", 2, Deadlines::pttl)
-                        .flags(READONLY, FAST, SKIPS_VALUE)
+                        .flags(READONLY, FAST)
                         .keys(KeySpec.one(1, RO, ACCESS))
                         .group("generic")
                         .build(),
                 Command.of("expiretime", 2, Deadlines::expiretime)
-                        .flags(READONLY, FAST, SKIPS_VALUE)
+                        .flags(READONLY, FAST)
                         .keys(KeySpec.one(1, RO, ACCESS))
                         .group("generic")
                         .build(),
                 Command.of("pexpiretime", 2, Deadlines::pexpiretime)
-                        .flags(READONLY, FAST, SKIPS_VALUE)
+                        .flags(READONLY, FAST)
                         .keys(KeySpec.one(1, RO, ACCESS))
                         .group("generic")
                         .build(),
                 Command.of("persist", 2, Deadlines::persist)
-                        .flags(WRITE, FAST, SKIPS_VALUE)
+                        .flags(WRITE, FAST)
                         .keys(KeySpec.one(1, RW, UPDATE))
                         .group("generic")
                         .build(),

@@ -5,7 +5,6 @@ import static io.cairn.server.command.Flag.FAST;
 import static io.cairn.server.command.Flag.MOVABLEKEYS;
 import static io.cairn.server.command.Flag.OFF_LOOP;
 import static io.cairn.server.command.Flag.READONLY;
-import static io.cairn.server.command.Flag.SKIPS_VALUE;
 import static io.cairn.server.command.Flag.WRITE;
 import static io.cairn.server.command.KeySpec.Access.ACCESS;
 import static io.cairn.server.command.KeySpec.Access.DELETE;
@@ -35,25 +34,25 @@ public final class StringCommands {
         return List.of(
                 Command.of("set", -3, StringValueCommands::set)
                         .logs(Command.AS_CALLED, "SET key value", "SET key value PXAT unix-time-milliseconds")
-                        .flags(WRITE, DENYOOM, SKIPS_VALUE)
+                        .flags(WRITE, DENYOOM)
                         .keys(KeySpec.one(1, RW, ACCESS, UPDATE, VARIABLE_FLAGS))
                         .keyUse(SetOptions::useOfKey)
                         .group("string")
                         .build(),
                 Command.of("setnx", 3, StringValueCommands::setnx)
-                        .flags(WRITE, DENYOOM, FAST, SKIPS_VALUE)
+                        .flags(WRITE, DENYOOM, FAST)
                         .keys(KeySpec.one(1, OW, INSERT))
                         .group("string")
                         .build(),
                 Command.of("setex", 4, StringValueCommands::setex)
                         .logs("SET key value PXAT unix-time-milliseconds")
-                        .flags(WRITE, DENYOOM, SKIPS_VALUE)
+                        .flags(WRITE, DENYOOM)
                         .keys(KeySpec.one(1, OW, UPDATE))
                         .group("string")
                         .build(),
                 Command.of("psetex", 4, StringValueCommands::psetex)
                         .logs("SET key value PXAT unix-time-milliseconds")
-                        .flags(WRITE, DENYOOM, SKIPS_VALUE)
+                        .flags(WRITE, DENYOOM)
                         .keys(KeySpec.one(1, OW, UPDATE))
                         .group("string")
                         .build(),
@@ -86,18 +85,18 @@ public final class StringCommands {
                         .group("string")
                         .build(),
                 Command.of("mset", -3, StringValueCommands::mset)
-                        .flags(WRITE, DENYOOM, SKIPS_VALUE)
+                        .flags(WRITE, DENYOOM)
                         .keys(KeySpec.range(1, -1, 2, OW, UPDATE))
                         .group("string")
                         .build(),
                 Command.of("msetnx", -3, StringValueCommands::msetnx)
-                        .flags(WRITE, DENYOOM, SKIPS_VALUE)
+                        .flags(WRITE, DENYOOM)
                         .keys(KeySpec.range(1, -1, 2, OW, INSERT))
                         .group("string")
                         .build(),
                 Command.of("msetex", -4, StringValueCommands::msetex)
                         .logs("SET key value", "SET key value PXAT unix-time-milliseconds")
-                        .flags(WRITE, DENYOOM, MOVABLEKEYS, SKIPS_VALUE)
+                        .flags(WRITE, DENYOOM, MOVABLEKEYS)
                         .keys(KeySpec.pairs(1, OW, UPDATE))
                         .group("string")
                         .build(),
@@ -125,7 +124,7 @@ public final class StringCommands {
                         .group("string")
                         .build(),
                 Command.of("strlen", 2, Ranges::strlen)
-                        .flags(READONLY, FAST, SKIPS_VALUE)
+                        .flags(READONLY, FAST)
                         .keys(KeySpec.one(1, RO))
                         .group("string")
                         .build(),

@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.moves;
 
+import io.cairn.engine.replay.StreamPrefetcher;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.moves.SlotMove.State;
@@ -13,6 +14,7 @@ import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,6 +52,8 @@ final class Import {
     private final Safety safety;
     private final RequestDecoder decoder = RequestDecoder.ofStream();
     private final ByteBuffer input = ByteBuffer.allocate(INPUT_BYTES);
+    private final StreamPrefetcher prefetcher;
+    private long position; // The number of bytes decoded.
     private int db;
     private volatile long askedMillis; // When the takeover was requested.
     private volatile boolean isUnsafe;
@@ -75,6 +79,7 @@ final class Import {
         this.session = session;
         this.link = link;
         this.writes = writes;
+        this.prefetcher = writes.newPrefetcher(() -> input);
         this.control = control;
         this.clock = clock;
         this.safety = safety;
@@ -144,7 +149,7 @@ final class Import {
                 input.limit(Math.min(input.capacity(), input.position() + bytes.readableBytes()));
                 bytes.readBytes(input);
                 input.flip();
-                for (byte[][] args = decoder.next(input); args != null; args = decoder.next(input)) {
+                for (byte[][] args = decode(); args != null; args = decode()) {
                     take(args);
                     if (isOver) {
                         return;
@@ -155,6 +160,13 @@ final class Import {
         } finally {
             bytes.release();
         }
+    }
+
+    private byte @Nullable [][] decode() {
+        int from = input.position();
+        byte[][] args = decoder.next(input);
+        position += input.position() - from;
+        return args;
     }
 
     private void take(byte[][] args) {
@@ -168,6 +180,10 @@ final class Import {
         } else if (move.state() == State.WAITING_FOR_ACK || move.state() == State.FAILOVER_REQUESTED) {
             throw new CommandException("Unexpected state machine transition");
         } else {
+            if (prefetcher.advance(position, db)) {
+                writes.commit();
+                prefetcher.await(position);
+            }
             writes.run(move, session, db, args);
         }
     }

@@ -5,11 +5,13 @@ import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.replay.CommandExecutor;
+import io.cairn.engine.replay.StreamPrefetcher;
 import io.cairn.server.acl.Denial;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import io.cairn.server.session.Session;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +52,11 @@ final class ImportedWrites {
         this.ends = ends;
         this.batch = new CommandBatch(context, true);
         batch.mode().streaming(true);
+    }
+
+    /** Creates a prefetcher for the commands of one import, whose undecoded bytes {@code upcoming} returns. */
+    StreamPrefetcher newPrefetcher(Supplier<ByteBuffer> upcoming) {
+        return new StreamPrefetcher(context, executor, upcoming);
     }
 
     /**

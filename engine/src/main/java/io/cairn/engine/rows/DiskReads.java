@@ -1,0 +1,129 @@
+package io.cairn.engine.rows;
+
+import io.cairn.wal.time.Stopwatch;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Measures the lookups and seeks of a store that may wait for the disk, and derives how many should be in flight.
+ *
+ * <p>RocksDB does not report whether a lookup was answered from a cache. One that takes at least 50 µs counts as a
+ * <em>disk read</em>, however many blocks it needs.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class DiskReads {
+    /** The concurrency for a fast disk, and for a store without a disk. */
+    public static final int MIN_CONCURRENCY = 16;
+
+    /** Each thread may hold a few rows without a heap reservation, so a small heap allows fewer threads. */
+    public static final int MAX_CONCURRENCY =
+            (int) Math.min(128, Runtime.getRuntime().maxMemory() / LargeRows.THRESHOLD_BYTES / 4);
+
+    private static final long MIN_DISK_NANOS = 50_000;
+
+    /** A core can start a read about this often. */
+    private static final long CPU_NANOS_PER_READ = 20_000;
+
+    private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
+    private static final int STEP_BITS = 5;
+    private static final ThreadLocal<OfThread> OF_THREAD = ThreadLocal.withInitial(OfThread::new);
+
+    private static volatile @Nullable Consumer<ReadOptions> faults;
+
+    /**
+     * The disk reads of one thread in all stores.
+     *
+     * <p><i>Confined to that thread.</i>
+     */
+    public static final class OfThread {
+        private long count;
+        private long nanos;
+
+        private OfThread() {}
+
+        /** The number of disk reads so far. */
+        public long count() {
+            return count;
+        }
+
+        /** Their total duration. */
+        public long nanos() {
+            return nanos;
+        }
+    }
+
+    private final LongAdder inFlight = new LongAdder();
+    private final LongAdder count = new LongAdder();
+    private final LongAdder nanos = new LongAdder();
+
+    /**
+     * An estimate of the first quartile of the latency. The mean would include the time that threads wait for a core,
+     * and would therefore call for more threads when there are already too many. A race loses only one sample.
+     */
+    private volatile long quartileNanos = MIN_DISK_NANOS;
+
+    /** Returns the counters of the calling thread. */
+    public static OfThread ofThread() {
+        return OF_THREAD.get();
+    }
+
+    /**
+     * For tests: sets a hook that runs before each lookup or seek in any store of this process, or removes it. The hook
+     * may delay a read that may wait, and may make any other fail with {@link WouldBlockException}.
+     */
+    public static void injectFaults(@Nullable Consumer<ReadOptions> hook) {
+        faults = hook;
+    }
+
+    /** Begins a read, and returns the value to pass to {@link #end}. */
+    public long begin(ReadOptions mode) {
+        long begunNanos = mode.mayWait() ? Stopwatch.nanos() : 0;
+        Consumer<ReadOptions> hook = faults;
+        if (hook != null) {
+            hook.accept(mode);
+        }
+        if (mode.mayWait()) {
+            inFlight.increment();
+        }
+        return begunNanos;
+    }
+
+    /** Ends a read, whether or not it has succeeded. */
+    public void end(ReadOptions mode, long begunNanos) {
+        if (mode.mayWait()) {
+            inFlight.decrement();
+            record(Stopwatch.nanos() - begunNanos);
+        }
+    }
+
+    void record(long tookNanos) {
+        if (tookNanos < MIN_DISK_NANOS) {
+            return;
+        }
+        count.increment();
+        nanos.add(tookNanos);
+        OfThread own = ofThread();
+        own.count++;
+        own.nanos += tookNanos;
+        long estimate = quartileNanos;
+        long step = estimate >> STEP_BITS;
+        // The steps cancel out when three of four samples are above the estimate.
+        quartileNanos = tookNanos > estimate ? estimate + step : estimate - 3 * step;
+    }
+
+    /** The number of reads in flight that keeps all cores busy at the current latency, by Little's law. */
+    public int concurrency() {
+        long wanted = PROCESSORS * quartileNanos / CPU_NANOS_PER_READ;
+        return (int) Math.max(MIN_CONCURRENCY, Math.min(MAX_CONCURRENCY, wanted));
+    }
+
+    /** Adds statistics under their INFO names. */
+    public void stats(Map<String, Long> stats) {
+        stats.put("disk_reads", count.sum());
+        stats.put("disk_read_micros", nanos.sum() / 1000);
+        stats.put("disk_reads_in_flight", Math.max(0, inFlight.sum()));
+    }
+}

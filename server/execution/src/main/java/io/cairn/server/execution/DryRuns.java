@@ -1,0 +1,84 @@
+package io.cairn.server.execution;
+
+import io.cairn.engine.keyspace.DryRun;
+import io.cairn.engine.keyspace.RowPrefetcher;
+import io.cairn.engine.rows.LargeRows;
+import io.cairn.engine.rows.Need;
+import io.cairn.server.command.Call;
+import io.cairn.server.command.CommandTable;
+import io.cairn.server.command.Flag;
+import io.cairn.server.command.Handler;
+import io.cairn.server.session.Transaction;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Derives the {@link DryRun} of a command, for clients and for streams alike. It calls the handler without a session,
+ * as WAL replay does.
+ *
+ * <p><i>Immutable.</i>
+ */
+final class DryRuns {
+    /** A command with up to this many arguments has too few independent reads to repay a pass that collects them. */
+    private static final int FEW_ARGUMENTS = 4;
+
+    /** A dry run may copy the arguments, for which no heap is reserved. */
+    private static final int MAX_ARGUMENT_BYTES = LargeRows.THRESHOLD_BYTES / 2;
+
+    /** The rows of a transaction's later commands would evict those of its first ones. */
+    private static final int MAX_QUEUED = 4096;
+
+    /** A command of a script needs rows that are not in memory. */
+    record ScriptMiss(DryRun command) implements Need {}
+
+    private DryRuns() {}
+
+    /** Returns the dry run of a command, or null if it is large, has no keys or may have effects outside its batch. */
+    static @Nullable DryRun of(CommandTable.Entry entry, int db, byte[][] args) {
+        Handler handler = entry.command().handler();
+        if (handler == null || !accessesOnlyKeys(entry) || Call.heapBytes(args) > MAX_ARGUMENT_BYTES) {
+            return null;
+        }
+        int serialReads = args.length <= FEW_ARGUMENTS ? DryRun.ALL : entry.onlyKey() > 0 ? 1 : 0;
+        return new DryRun(serialReads, batch -> handler.run(new Call(batch, db, args, null)));
+    }
+
+    /** Returns the dry runs of pipelined commands, none of which changes the selected database. */
+    static List<DryRun> of(int db, List<Request> requests) {
+        return requests.stream()
+                .map(request -> of(request.entry(), db, request.args()))
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /** Returns the dry runs of the queued commands, each in the database that is selected at that point. */
+    static List<DryRun> of(int firstDb, Transaction transaction, int databases) {
+        List<DryRun> runs = new ArrayList<>();
+        int db = firstDb;
+        for (Transaction.Queued queued : transaction.queue()) {
+            db = Transactions.selectedAfter(queued, databases, db);
+            DryRun run = of(queued.entry(), db, queued.args());
+            if (run != null && runs.size() < MAX_QUEUED) {
+                runs.add(run);
+            }
+        }
+        return runs;
+    }
+
+    /** Whether a command other than a script is known to lock keys. Reads of a collection that is stored in rows do. */
+    static boolean needsLocks(RowPrefetcher prefetcher, int db, Request request) {
+        CommandTable.Entry entry = request.entry();
+        int only = entry.onlyKey();
+        return accessesOnlyKeys(entry)
+                && (entry.locks()
+                        || only < request.args().length && prefetcher.isKnownInRows(db, request.args()[only]));
+    }
+
+    private static boolean accessesOnlyKeys(CommandTable.Entry entry) {
+        return (entry.isPlain() || entry.is(Flag.BLOCKING) && entry.onlyKey() != 0)
+                && !entry.is(Flag.REMOTE)
+                && !entry.is(Flag.RUNS_SCRIPT);
+    }
+}
