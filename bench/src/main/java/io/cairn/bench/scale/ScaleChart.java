@@ -34,8 +34,8 @@ final class ScaleChart {
     private static final List<String> COLORS = List.of("#0b62a4", "#d9730d", "#6b6b6b");
     private static final List<Double> TICKS = List.of(0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 30.0);
     private static final int PANEL = 400;
-    private static final int LEFT = 60;
-    private static final int WIDTH = 320;
+    private static final int LEFT = 74;
+    private static final int WIDTH = 312;
     private static final int TOP = 34;
     private static final int HEIGHT = 200;
 

@@ -136,7 +136,8 @@ public final class SlowDiskCommand implements Callable<Integer> {
                 "ZINCRBY",
                 (sequence, random) -> Traffic.command(
                         "ZINCRBY", set.keys().at(0), ONE, set.elements().any(random)));
-        // The two collections get separate nodes, so that each starts with nothing cached.
+        // The two collections get separate nodes, so that each starts with nothing cached. ZRANK is last, because
+        // Kvrocks scans the set for it, and the requests still in flight would delay the next workload.
         Dataset dataset = Dataset.of(hash, set);
         measure(testbed, title, disk, dataset, List.of(onElement("HGET", hash), hashIncrements));
         measure(
@@ -144,7 +145,7 @@ public final class SlowDiskCommand implements Callable<Integer> {
                 title,
                 disk,
                 dataset,
-                List.of(onElement("ZSCORE", set), onElement("ZRANK", set), setIncrements));
+                List.of(onElement("ZSCORE", set), setIncrements, onElement("ZRANK", set)));
     }
 
     private static Workload onElement(String name, Dataset.Group group) {
