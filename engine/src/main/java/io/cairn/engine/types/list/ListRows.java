@@ -5,6 +5,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowView;
@@ -157,11 +158,22 @@ final class ListRows {
             reading(position, atHead, false);
         }
         try {
-            return take(position, isFirst);
+            return isFirst && batch.mode().isStreaming() ? takeReplayed(position, atHead) : take(position, isFirst);
         } catch (WouldBlockException e) {
             reading(position, atHead, true);
             throw e;
         }
+    }
+
+    /** A replay waits for the disk instead of failing, and its dry runs cannot see past the pops before them. */
+    private byte[] takeReplayed(long position, boolean atHead) {
+        DiskReads.OfThread reads = DiskReads.ofThread();
+        long before = reads.count();
+        byte[] item = take(position, true);
+        if (reads.count() > before) {
+            reading(position, atHead, true);
+        }
+        return item;
     }
 
     private void reading(long position, boolean forward, boolean missed) {

@@ -8,12 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.types.Workbench;
 import io.cairn.wal.time.Clock;
+import io.cairn.wal.time.Stopwatch;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -141,6 +143,31 @@ class ColdListTest {
     @Test
     void isPoppedAtItsTail() throws InterruptedException {
         pops(false);
+    }
+
+    @Test
+    void isReadAheadForReplayedPops() throws InterruptedException {
+        try (RowStore store = openCold()) {
+            on(store);
+            DiskReads.injectFaults(mode -> {
+                for (long begun = Stopwatch.nanos(); Stopwatch.nanos() - begun < 100_000; ) {
+                    Thread.onSpinWait();
+                }
+            });
+            CommandBatch replaying = new CommandBatch(context, true);
+            replaying.mode().streaming(true);
+            for (int i = 0; i < 1000; i++) {
+                assertEquals(
+                        text(item(i)),
+                        text(inBatch(replaying, batch -> Lists.pop(batch, 0, KEY, row(batch), true, 1))
+                                .get(0)));
+            }
+            while (store.stats().get("ahead_walks") == 0) {
+                Thread.sleep(1);
+            }
+        } finally {
+            DiskReads.injectFaults(null);
+        }
     }
 
     @Test
