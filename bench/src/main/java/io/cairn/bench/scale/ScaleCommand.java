@@ -31,6 +31,7 @@ public final class ScaleCommand implements Callable<Integer> {
         HOT,
         JSON,
         OVERWRITES,
+        PRESSURE,
         LARGEST,
         NONE
     }
@@ -48,6 +49,7 @@ public final class ScaleCommand implements Callable<Integer> {
                 "hot: a large hot set against a small one, in 1024 MiB.",
                 "json: the compression ratio.",
                 "overwrites: space and stalls under overwrites of 1 KB, in 768 MiB.",
+                "pressure: a full resync of the first of --keys beside large requests; Cairn only.",
                 "largest: overwrites, kill -9, GET, full resync and backup; Cairn only.",
                 "none: only draw the --chart.",
                 "Default: ${DEFAULT-VALUE}"
@@ -161,6 +163,8 @@ public final class ScaleCommand implements Callable<Integer> {
             case HOT -> new HotSets(testbed, disk, clients, hotAmong, hotSmall, hotLarge).run(phases);
             case JSON -> new DiskSpace(testbed, disk, clients).compression(jsonKeys);
             case OVERWRITES -> new DiskSpace(testbed, disk, clients).overwrites(overwrittenKeys);
+            case PRESSURE ->
+                new MemoryPressure(testbed, disk, clients, Dataset.Group.strings(keys.get(0), Value.SHORT)).run();
             case LARGEST -> manyKeys.apply(largestKeys).operations();
             case NONE -> {}
         }

@@ -11,8 +11,8 @@ import java.util.Arrays;
 
 /**
  * Computes the average TTL and the number of hashes with expiring fields for INFO. After a write, the janitor scans the
- * expiry index, one chunk per round, and then pauses for nine times the duration of the scan. With many expiring keys
- * the values are correspondingly stale.
+ * expiry index, one chunk per round, and then pauses for nine times the duration of the scan, and for a second per
+ * 100,000 rows, which bounds its disk reads. With many expiring keys the values are correspondingly stale.
  *
  * <p><i>Thread-safe.</i> Only the janitor calls {@link #runOnce}.
  */
@@ -20,6 +20,7 @@ final class TtlStatistics {
     private static final int ROWS_PER_ROUND = 4096;
     private static final int PAUSE_FACTOR = 9;
     private static final long MIN_PAUSE_MILLIS = 900;
+    private static final int ROWS_PER_PAUSE_MILLI = 100;
 
     private final EngineContext context;
     private final CommandBatch batch;
@@ -64,7 +65,10 @@ final class TtlStatistics {
         long nowMillis = context.clock().monotonicMillis();
         long written = context.keyspace().state().offset();
         if (!isScanning) {
-            long pauseMillis = Math.max(MIN_PAUSE_MILLIS, PAUSE_FACTOR * (endedMillis - beganMillis));
+            long rows = Arrays.stream(counts).sum() + Arrays.stream(hashCounts).sum();
+            long pauseMillis = Math.max(
+                    Math.max(MIN_PAUSE_MILLIS, rows / ROWS_PER_PAUSE_MILLI),
+                    PAUSE_FACTOR * (endedMillis - beganMillis));
             if (written == offset || nowMillis - endedMillis < pauseMillis) {
                 return;
             }

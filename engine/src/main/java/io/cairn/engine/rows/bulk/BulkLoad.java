@@ -269,6 +269,9 @@ public final class BulkLoad implements RowSink, AutoCloseable {
             keep();
             for (Family family : Family.values()) {
                 if (database.level0Files(family) > LEVEL_0_FILES_MAX) {
+                    database.limitReadAhead(
+                            database.level0Files(family),
+                            database.tuning().options().workBytes());
                     writer.compact(family);
                 }
             }

@@ -735,7 +735,8 @@ public final class RocksRowStore implements RowStore {
     public Map<String, Long> stats() {
         Map<String, Long> stats = new LinkedHashMap<>();
         database.stats(stats);
-        stats.put("filter_and_index_bytes", tables.filterAndIndexBytes());
+        tables.stats(stats);
+        stats.put("max_open_files", (long) options.openFilesLimit());
         buffer.stats(stats);
         idle.stats(stats);
         stats.put("compaction_debt_percent", Math.round(100 * pacer.debt()));

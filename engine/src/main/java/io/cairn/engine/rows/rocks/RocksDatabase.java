@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.KeyMayExist;
+import org.rocksdb.MutableDBOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -266,6 +267,18 @@ public final class RocksDatabase {
         return IntStream.range(1, count)
                 .mapToObj(i -> all.get(i * all.size() / count - 1))
                 .toList();
+    }
+
+    /** Lowers the read-ahead of compactions, so that merging this many files at once needs no more than the given memory. */
+    public void limitReadAhead(int files, long bytes) {
+        long each = Math.min(
+                tuning.databaseOptions().compactionReadaheadSize(),
+                bytes / files / tuning.databaseOptions().maxSubcompactions());
+        work(
+                "set its options",
+                open -> open.setDBOptions(MutableDBOptions.builder()
+                        .setCompactionReadaheadSize(each)
+                        .build()));
     }
 
     /** The total size of the {@link #files}. */

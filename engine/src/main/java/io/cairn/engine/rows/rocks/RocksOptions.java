@@ -44,6 +44,7 @@ public record RocksOptions(
     private static final int MIN_OPEN_FILES = 64;
     private static final int MAX_OPEN_FILES = 1 << 20;
     private static final int FILES_PART = 16;
+
     private static final long MIN_WORK_BYTES = 32 * MIB;
     private static final int WORK_SHARE = 5;
 
@@ -198,8 +199,12 @@ public record RocksOptions(
 
     /** RocksDB opens only a few files at startup if their number is limited. */
     RocksOptions openingFilesOnUse() {
-        int files = maxOpenFiles == -1 ? MAX_OPEN_FILES : maxOpenFiles;
-        return with(blockCacheBytes, rowCacheBytes, writeBufferBytes, directReads, files);
+        return with(blockCacheBytes, rowCacheBytes, writeBufferBytes, directReads, openFilesLimit());
+    }
+
+    /** The number of files that a store can keep open. Without a limit of its own, it can have half of the process's. */
+    public int openFilesLimit() {
+        return maxOpenFiles == -1 ? (int) Math.min(MAX_OPEN_FILES, descriptors() / 2) : maxOpenFiles;
     }
 
     private RocksOptions with(long blocks, long rows, long memtableBytes, DirectReads direct, int files) {

@@ -188,7 +188,7 @@ public final class RocksTuning implements AutoCloseable {
         return families.get(family.ordinal()).getOptions();
     }
 
-    RocksOptions options() {
+    public RocksOptions options() {
         return options;
     }
 

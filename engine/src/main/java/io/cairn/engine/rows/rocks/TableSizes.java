@@ -34,6 +34,7 @@ public final class TableSizes {
     private final Path directory;
     private long sampledStoreBytes;
     private volatile long filterAndIndexBytes;
+    private volatile int fileCount;
 
     /** Creates an estimate that is 0 until it is {@linkplain #update updated}. */
     public TableSizes(Path directory) {
@@ -47,26 +48,30 @@ public final class TableSizes {
 
     /** The block cache that a store's filters and indexes need, or 0 if it is certainly below {@code knownBytes}. */
     static long neededCacheBytes(Path directory, long knownBytes) {
-        return DirectReads.isLarger(directory, MIN_DATA_RATIO * knownBytes) ? cacheBytesFor(estimate(directory)) : 0;
+        return DirectReads.isLarger(directory, MIN_DATA_RATIO * knownBytes)
+                ? cacheBytesFor(estimate(sizes(directory)))
+                : 0;
     }
 
     /** Repeats the estimate if the size of the store has changed enough. */
     public synchronized void update(long storeBytes) {
         if (Math.abs(storeBytes - sampledStoreBytes) > Math.max(MIN_CHANGE_BYTES, sampledStoreBytes / 8)) {
             sampledStoreBytes = storeBytes;
-            filterAndIndexBytes = estimate(directory);
+            Map<Path, Long> files = sizes(directory);
+            fileCount = files.size();
+            filterAndIndexBytes = estimate(files);
         }
     }
 
-    /** The latest estimate. */
-    public long filterAndIndexBytes() {
-        return filterAndIndexBytes;
+    /** Adds the latest estimates under their INFO names. */
+    public void stats(Map<String, Long> stats) {
+        stats.put("filter_and_index_bytes", filterAndIndexBytes);
+        stats.put("estimated_files", (long) fileCount);
     }
 
     /** Samples the files at equal distances in their total size, so that large files count more. */
-    private static long estimate(Path directory) {
+    private static long estimate(Map<Path, Long> files) {
         RocksDB.loadLibrary();
-        Map<Path, Long> files = sizes(directory);
         long total = files.values().stream().mapToLong(Long::longValue).sum();
         long step = Math.max(1, total / SAMPLES);
         long passed = step / 2;

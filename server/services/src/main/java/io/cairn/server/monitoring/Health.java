@@ -109,7 +109,7 @@ record Health(List<Problem> problems) {
         replicaCheck(snapshot, found);
         quorum(snapshot, found);
         resources(snapshot, found);
-        blockCache(snapshot, found);
+        storeSize(snapshot, found);
         backups(snapshot, found);
         snapshot.groups("tls_cert_").forEach((use, certificate) -> certificate(use, certificate, found));
         found.sort(Comparator.comparing(Problem::severity));
@@ -359,7 +359,18 @@ record Health(List<Problem> problems) {
         }
     }
 
-    private static void blockCache(InfoValues snapshot, List<Problem> found) {
+    private static void storeSize(InfoValues snapshot, List<Problem> found) {
+        long files = snapshot.number("rows_estimated_files");
+        if (files > snapshot.number("rows_max_open_files")) {
+            warning(
+                    found,
+                    "too_many_files",
+                    "The row store has about " + files + " files, but can keep only "
+                            + snapshot.number("rows_max_open_files")
+                            + " open. Reopening one reads all its filters and indexes.",
+                    "Raise the open file limit to at least " + Math.max(1 << 16, 4 * files)
+                            + ", and restart the server.");
+        }
         long filters = snapshot.number("rows_filter_and_index_bytes");
         long capacity = snapshot.number("rows_block_cache_capacity_bytes");
         if (filters <= capacity) {
