@@ -29,7 +29,8 @@ final class CacheSizer {
     /** The smallest cache for which the memory that is allocated in advance is a small fraction. */
     private static final long PREALLOCATION_THRESHOLD_BYTES = 256L << 20;
 
-    private final CachedRows rows;
+    private final RowRing rows;
+    private final boolean preallocates;
     private final CacheMemory memory;
     private final MemoryPool pool;
     private final MemoryPool.Lease counted;
@@ -37,31 +38,24 @@ final class CacheSizer {
     private final Thread thread = new Thread(this::run, "cache-memory");
     private volatile boolean isClosed;
 
-    CacheSizer(CachedRows rows, CacheMemory memory, MemoryPool pool) {
+    CacheSizer(RowRing rows, CacheMemory memory, long maxBytes, MemoryPool pool) {
+        this.preallocates = maxBytes >= PREALLOCATION_THRESHOLD_BYTES;
         this.rows = rows;
         this.memory = memory;
         this.pool = pool;
         this.counted = pool.count(memory::bytes);
         memory.limitBytes(availableBytes());
         this.yielding = pool.yielding(this::shrink);
+        if (preallocates) {
+            rows.whenGrown(() -> LockSupport.unpark(thread));
+        }
     }
 
     /** Starts the thread, if the cache needs one. */
     void start() {
-        if (pool.isLimited() || preallocates()) {
+        if (pool.isLimited() || preallocates) {
             thread.setDaemon(true);
             thread.start();
-        }
-    }
-
-    private boolean preallocates() {
-        return rows.maxBytes() >= PREALLOCATION_THRESHOLD_BYTES;
-    }
-
-    /** Signals that the cache has taken memory. */
-    void grew() {
-        if (preallocates()) {
-            LockSupport.unpark(thread);
         }
     }
 
@@ -73,7 +67,7 @@ final class CacheSizer {
                 dueNanos = nowNanos + PERIOD_NANOS;
                 adjust();
             }
-            if (preallocates()) {
+            if (preallocates) {
                 memory.prepare();
             }
             LockSupport.parkNanos(this, dueNanos - nowNanos);

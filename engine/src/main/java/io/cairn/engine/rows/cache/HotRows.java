@@ -16,7 +16,7 @@ import java.util.zip.CheckedOutputStream;
  * A Bloom filter of the cached rows that were being read, with two bytes per row. It is saved as a hint, from which the
  * next start knows which rows of a scan to cache. It holds no data, so an outdated one does no harm.
  *
- * <p><i>Not thread-safe while rows are added.</i>
+ * <p><i>Confined to one thread while rows are added, and immutable afterwards.</i>
  */
 public final class HotRows {
     private static final int MAGIC = 0x484F5431; // HOT1

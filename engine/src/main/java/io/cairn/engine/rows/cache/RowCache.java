@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of the off-heap row cache ({@link CachedRows}) for one column family. It holds hot rows, and keys that are
+ * The part of the off-heap row cache for one column family. It holds hot rows, and keys that are
  * known to be absent.
  *
  * <p>Lookups take no lock; commits and readers that fill the cache do. Each key has a stamp, as explained in
@@ -91,11 +91,6 @@ public final class RowCache implements CommitListener {
             this.statsName = statsName;
         }
 
-        /** The prefix of the INFO fields. */
-        String statsName() {
-            return statsName;
-        }
-
         /** Whether rows with this key are cacheable. */
         boolean holds(byte[] key) {
             return true;
@@ -109,7 +104,7 @@ public final class RowCache implements CommitListener {
     public record Row(int hash, int namespace, byte[] key, byte @Nullable [] row) {}
 
     private final Kind kind;
-    private final CachedRows rows;
+    private final RowRing rows;
     private final RowIndex index;
     private final ReentrantLock writeLock;
     private final AtomicIntegerArray stamps = new AtomicIntegerArray(STAMPS);
@@ -125,11 +120,12 @@ public final class RowCache implements CommitListener {
     private final CompleteCollections completeVersions = new CompleteCollections();
     private int unused; // keeps the prefetching from being optimized away
 
-    RowCache(Kind kind, CachedRows rows) {
+    RowCache(Kind kind, RowRing rows) {
         this.kind = kind;
         this.rows = rows;
         this.index = rows.index;
         this.writeLock = rows.lock;
+        rows.register(kind.ordinal(), new Records());
     }
 
     // ---- readers
@@ -454,39 +450,46 @@ public final class RowCache implements CommitListener {
     }
 
     private int locate(int hash, int namespace, byte[] key) {
-        return rows.locate(kind, hash, namespace, key);
+        return rows.locate(kind.ordinal(), hash, namespace, key);
     }
 
     private boolean insert(int hash, int namespace, byte[] key, byte @Nullable [] row, boolean replaces) {
-        return rows.insert(kind, hash, namespace, key, row, replaces);
+        return rows.insert(kind.ordinal(), hash, namespace, key, row, replaces);
     }
 
     // ---- eviction
 
-    /** Called before a record of this kind is evicted. */
-    void evicting(RowLog log, long position) {
-        int hash = log.hash(position);
-        if (completeVersions.any() && !log.isAbsent(position) && !hasEnded(log, position)) {
-            completeVersions.lacks(hash, log.key(position));
+    private final class Records implements RowRing.Owner {
+        @Override
+        public boolean hasEnded(RowLog log, long position) {
+            return isOfEndedRange(log, position);
         }
-        advance(hash);
-    }
 
-    /** Called when no record lies before a position any more. */
-    void swept(long oldest) {
-        if (!ended.isEmpty()) {
-            ended.values().removeIf(head -> head <= oldest);
+        @Override
+        public void evicting(RowLog log, long position) {
+            int hash = log.hash(position);
+            if (completeVersions.any() && !log.isAbsent(position) && !hasEnded(log, position)) {
+                completeVersions.lacks(hash, log.key(position));
+            }
+            advance(hash);
         }
-    }
 
-    /** Called before all records are removed. */
-    void clearing() {
-        completeVersions.abandon();
-        for (int stamp = 0; stamp < STAMPS; stamp++) {
-            advance(stamp);
+        @Override
+        public void swept(long oldest) {
+            if (!ended.isEmpty()) {
+                ended.values().removeIf(head -> head <= oldest);
+            }
         }
-        ended.clear();
-        endedTo = 0;
+
+        @Override
+        public void clearing() {
+            completeVersions.abandon();
+            for (int stamp = 0; stamp < STAMPS; stamp++) {
+                advance(stamp);
+            }
+            ended.clear();
+            endedTo = 0;
+        }
     }
 
     // ---- dropped ranges
@@ -508,8 +511,7 @@ public final class RowCache implements CommitListener {
         }
     }
 
-    /** Whether a record of this kind belongs to a dropped namespace or version. */
-    boolean hasEnded(RowLog log, long position) {
+    private boolean isOfEndedRange(RowLog log, long position) {
         if (position >= endedTo || ended.isEmpty()) {
             return false;
         }
@@ -529,10 +531,12 @@ public final class RowCache implements CommitListener {
 
     // ---- statistics
 
-    void stats(Map<String, Long> stats) {
+    void stats(Map<String, Long> stats, long capacityBytes) {
         String name = kind.statsName;
         stats.put(name + "_hits", hits.sum());
         stats.put(name + "_misses", misses.sum());
+        change(() -> rows.stats(kind.ordinal(), name, stats));
+        stats.put(name + "_capacity_bytes", capacityBytes);
         stats.put(name + "_whole_versions", completeVersions.size());
     }
 }
