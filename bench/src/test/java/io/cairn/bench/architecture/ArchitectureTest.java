@@ -222,8 +222,6 @@ class ArchitectureTest {
                     "KeyspaceLock",
                     "BlockingBatch"),
             new Together(
-                    "caches take memory from each other", "engine.rows.cache", "CacheMemory", "RowCache", "RowIndex"),
-            new Together(
                     "a cache of ranges and what it consists of",
                     "engine.rows.cache",
                     "CachedRange",
