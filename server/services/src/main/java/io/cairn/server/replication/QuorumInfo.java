@@ -83,8 +83,6 @@ final class QuorumInfo {
         fields.add(
                 "quorum_holds_reads",
                 replication.isFetching() || !status.isAvailable() && committed.holdsAllReads() ? 1 : 0);
-        fields.add("apply_throttled", replication.throttle().isOn() ? 1 : 0);
-        fields.total("apply_throttled_millis", replication.throttle().throttledMillis());
         if (!status.missedInFailover().isEmpty()) {
             fields.add("quorum_failover_lacks", String.join(",", status.missedInFailover()));
         }

@@ -103,6 +103,8 @@ final class ReplicationInfo {
         fields.add("second_repl_offset", previous == null ? -1 : identity.previousEnd() + 1);
         log(fields);
         quorum.fields(fields);
+        fields.add("apply_throttled", replication.throttle().isOn() ? 1 : 0);
+        fields.total("apply_throttled_millis", replication.throttle().throttledMillis());
         for (Resync.Reason reason : Resync.Reason.values()) {
             fields.add("psync_" + reason.code(), replication.feeds().decisions(reason));
         }
