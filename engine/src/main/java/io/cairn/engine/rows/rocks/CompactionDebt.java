@@ -23,7 +23,7 @@ import org.rocksdb.ColumnFamilyOptions;
  */
 final class CompactionDebt {
     /** The outdated rows that make a debt of 1, as a share of the live data. */
-    private static final double GARBAGE_SHARE = 0.45;
+    private static final double GARBAGE_SHARE = 0.4;
 
     /** The same in memtables, for a store that is not much larger than its level 0. */
     private static final int GARBAGE_MEMTABLES = 12;

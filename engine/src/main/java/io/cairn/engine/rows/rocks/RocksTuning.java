@@ -56,6 +56,9 @@ public final class RocksTuning implements AutoCloseable {
 
     private static final int MAX_SHARDS = 64;
 
+    /** The size of the files that compactions write, unless {@link RocksWriter#fitFileSize} lowers it. */
+    static final long FILE_BYTES = 64 << 20;
+
     private static final int LEVEL_0_FILES = 12;
     private static final int LEVEL_0_MEMTABLES = 6;
 
@@ -262,7 +265,7 @@ public final class RocksTuning implements AutoCloseable {
         set(names, "write_buffer_size", options.writeBufferBytes());
         set(names, "max_write_buffer_number", WRITE_BUFFERS);
         set(names, "level_compaction_dynamic_level_bytes", true);
-        set(names, "target_file_size_base", 64 << 20);
+        set(names, "target_file_size_base", FILE_BYTES);
         // A level 0 compaction rewrites most of level 1, so it waits for many files, at the cost of more filter checks
         // per read. It also starts when level 0 exceeds the size limit of level 1.
         set(names, "level0_file_num_compaction_trigger", LEVEL_0_FILES);

@@ -1,5 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
+import java.util.EnumMap;
+import java.util.Map;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowRange;
@@ -46,6 +48,8 @@ public final class RocksWriter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RocksWriter.class);
     private static final long MIN_COMPACTION_BYTES = 16 << 20;
     private static final long OPTIONS_BYTES = 1 << 20;
+    private static final long MIN_FILE_BYTES = 8 << 20;
+    private static final int MIN_FILES = 64;
 
     private final RocksDatabase database;
     private final Path directory;
@@ -58,6 +62,7 @@ public final class RocksWriter implements AutoCloseable {
     private volatile boolean compactionsCanceled;
     private final long[] maxCompactionBytes = new long[Family.values().length]; // as configured; guarded by this
     private long compactionBytes = Long.MAX_VALUE; // guarded by this
+    private final Map<Family, Long> fileBytes = new EnumMap<>(Family.class); // guarded by this
     private volatile @Nullable FileStore fileSystem; // cached, because finding it reads the entire mount table
 
     /** Creates a writer that owns the database and closes it in {@link #close}. */
@@ -374,6 +379,24 @@ public final class RocksWriter implements AutoCloseable {
             }
             compactionBytes = fitting;
         });
+    }
+
+    /**
+     * Makes compactions write smaller files while a column family has a few gigabytes or less. A compaction rewrites
+     * about ten files and keeps them until it ends, which must be a small part of the whole. A size that the operator has
+     * configured is left alone.
+     */
+    public synchronized void fitFileSize(Family family, long familyBytes) {
+        long fitting = Math.max(MIN_FILE_BYTES, Long.highestOneBit(familyBytes / MIN_FILES));
+        long bytes = Math.min(RocksTuning.FILE_BYTES, fitting);
+        if (familyBytes < RocksTuning.FILE_BYTES
+                || bytes == fileBytes.getOrDefault(family, RocksTuning.FILE_BYTES)
+                || database.tuning().familyOptions(family).targetFileSizeBase() != RocksTuning.FILE_BYTES) {
+            return;
+        }
+        database.work("change the file size", db -> db.setOptions(database.handle(family),
+                MutableColumnFamilyOptions.builder().setTargetFileSizeBase(bytes).build()));
+        fileBytes.put(family, bytes);
     }
 
     @Override

@@ -101,6 +101,14 @@ class CompactionPacerTest {
     }
 
     @Test
+    void theFileSizeFollowsTheSizeOfTheColumnFamily() throws RocksDBException {
+        for (long[] megabytes : new long[][] {{1, 64}, {100, 8}, {2500, 32}, {1_000_000, 64}}) {
+            writer.fitFileSize(Family.ROWS, megabytes[0] * MB);
+            assertEquals(megabytes[1] * MB, database.db().getOptions(database.handle(Family.ROWS)).targetFileSizeBase());
+        }
+    }
+
+    @Test
     void compactionYieldsOnlyWhileClientsRead() {
         CompactionPacer pacer = new CompactionPacer(database);
         pacer.update(0);
