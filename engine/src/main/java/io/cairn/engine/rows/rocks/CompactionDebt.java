@@ -1,7 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
-import java.util.Arrays;
 import java.util.List;
 import org.rocksdb.ColumnFamilyOptions;
 
@@ -13,7 +12,7 @@ import org.rocksdb.ColumnFamilyOptions;
  *   <li>Level 0 files, which every read must check, from the compaction trigger to RocksDB's slowdown trigger.
  *   <li>Outdated rows in relation to the live data. They are estimated from the bytes above the last level that exceed
  *       the normal shape of the tree, and from the share of recently flushed rows that replaced another. New keys
- *       therefore do not count.
+ *       therefore do not count, and neither do the files from before the start.
  *   <li>The bytes pending compaction in relation to RocksDB's soft limit, which matters only for terabytes.
  * </ul>
  *
@@ -31,9 +30,6 @@ final class CompactionDebt {
     /** The levels between level 0 and the last one normally hold less than this fraction of the last one. */
     private static final int UPPER_PART = 8;
 
-    /** The share of replacing rows that is assumed for the files from before the start. */
-    private static final double UNKNOWN_SHARE = 0.5;
-
     private final RocksDatabase database;
     private final long memtableBytes;
 
@@ -44,7 +40,6 @@ final class CompactionDebt {
     CompactionDebt(RocksDatabase database, long memtableBytes) {
         this.database = database;
         this.memtableBytes = memtableBytes;
-        Arrays.fill(replacingShares, UNKNOWN_SHARE);
     }
 
     /** Accounts for flushed rows, of which a share has replaced or deleted older ones. */

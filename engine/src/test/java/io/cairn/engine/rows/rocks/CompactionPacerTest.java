@@ -97,7 +97,8 @@ class CompactionPacerTest {
             inserting.flushed(Family.ROWS, 4 * MB, 0);
         }
         assertTrue(overwriting.measure() > 1, "twice the live data is debt " + overwriting.measure());
-        assertEquals(0, inserting.measure(), 0.01);
+        assertEquals(0, inserting.measure());
+ assertEquals(0, new CompactionDebt(database, MB).measure(), "a restart must not throttle writers");
     }
 
     @Test
