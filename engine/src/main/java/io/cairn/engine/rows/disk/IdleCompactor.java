@@ -132,8 +132,8 @@ final class IdleCompactor {
         }
         for (State state : families) {
             list(state);
- writer.fitFileSize(state.family, state.files.sum(Sst::bytes));
- state.isSettled = !database.isCompactionDue(state.family);
+            writer.fitFileSize(state.family, state.files.sum(Sst::bytes));
+            state.isSettled = !database.isCompactionDue(state.family);
             // Checked for each column family, because writes may have resumed during the previous compaction.
             if (isIdle() && (hasGarbage(state, nowMillis) || isTopHeavy(state))) {
                 compact(state, spareBytes);

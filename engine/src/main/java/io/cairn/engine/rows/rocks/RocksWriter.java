@@ -1,7 +1,5 @@
 package io.cairn.engine.rows.rocks;
 
-import java.util.EnumMap;
-import java.util.Map;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowRange;
@@ -16,7 +14,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
@@ -394,8 +394,13 @@ public final class RocksWriter implements AutoCloseable {
                 || database.tuning().familyOptions(family).targetFileSizeBase() != RocksTuning.FILE_BYTES) {
             return;
         }
-        database.work("change the file size", db -> db.setOptions(database.handle(family),
-                MutableColumnFamilyOptions.builder().setTargetFileSizeBase(bytes).build()));
+        database.work(
+                "change the file size",
+                db -> db.setOptions(
+                        database.handle(family),
+                        MutableColumnFamilyOptions.builder()
+                                .setTargetFileSizeBase(bytes)
+                                .build()));
         fileBytes.put(family, bytes);
     }
 

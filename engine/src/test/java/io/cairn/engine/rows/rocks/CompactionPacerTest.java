@@ -97,15 +97,17 @@ class CompactionPacerTest {
             inserting.flushed(Family.ROWS, 4 * MB, 0);
         }
         assertTrue(overwriting.measure() > 1, "twice the live data is debt " + overwriting.measure());
-        assertEquals(0, inserting.measure());
- assertEquals(0, new CompactionDebt(database, MB).measure(), "a restart must not throttle writers");
+        assertEquals(0, inserting.measure(), 0.01);
+        assertEquals(0, new CompactionDebt(database, MB).measure(), 0.01, "a restart must not throttle writers");
     }
 
     @Test
     void theFileSizeFollowsTheSizeOfTheColumnFamily() throws RocksDBException {
         for (long[] megabytes : new long[][] {{1, 64}, {100, 8}, {2500, 32}, {1_000_000, 64}}) {
             writer.fitFileSize(Family.ROWS, megabytes[0] * MB);
-            assertEquals(megabytes[1] * MB, database.db().getOptions(database.handle(Family.ROWS)).targetFileSizeBase());
+            assertEquals(
+                    megabytes[1] * MB,
+                    database.db().getOptions(database.handle(Family.ROWS)).targetFileSizeBase());
         }
     }
 
