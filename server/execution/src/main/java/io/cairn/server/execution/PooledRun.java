@@ -192,6 +192,7 @@ final class PooledRun implements Recipient {
     private boolean avoidsDisk(Worker worker, Request request) {
         Requirements requirements = worker.requirements();
         return prefetches < (requirements.runsScript(session, request.entry()) ? MAX_SCRIPT_PREFETCHES : MAX_PREFETCHES)
+                && worker.batch().context().prefetcher().hasDisk()
                 && !needsAllKeys
                 && !requirements.leavesLoop(session, request.entry(), request.args());
     }
