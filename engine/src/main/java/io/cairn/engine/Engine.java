@@ -134,7 +134,7 @@ public final class Engine implements Closeable {
         String examined = startupCheck.await();
         EngineContext detached = new EngineContext(context.clock(), context.steps());
         detached.limits(options.limits());
-        detached.prefetcher().fixedConcurrency(context.prefetcher().fixedConcurrency());
+        detached.fixedDiskThreads(context.fixedDiskThreads());
         CommandBatch replaying = new CommandBatch(detached, true);
         DirectoryOpener opening = new DirectoryOpener(data, options, examined, detached, replaying, executor, seed);
         DataDirectory.@Nullable Current current = data.current();

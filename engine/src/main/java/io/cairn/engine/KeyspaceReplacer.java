@@ -135,7 +135,7 @@ final class KeyspaceReplacer {
             EngineContext detached = new EngineContext(context.clock());
             detached.keyspace(next.keyspace());
             detached.limits(context.limits());
-            detached.prefetcher().fixedConcurrency(context.prefetcher().fixedConcurrency());
+            detached.fixedDiskThreads(context.fixedDiskThreads());
             preparation.of(next, detached);
             Wal log = next.keyspace().wal();
             Wal before = active.wal();

@@ -80,15 +80,15 @@ public final class CommandBatch {
     }
 
     /** Creates a batch for dry runs, which owns no stripes and cannot commit. */
-    CommandBatch(EngineContext context, DryRunner dryRunner) {
-        this(context, 0, false, dryRunner);
+    CommandBatch(EngineContext context, DryRunReads dryRun) {
+        this(context, 0, false, dryRun);
     }
 
-    private CommandBatch(EngineContext context, int owner, boolean mayWaitForDisk, @Nullable DryRunner dryRunner) {
+    private CommandBatch(EngineContext context, int owner, boolean mayWaitForDisk, @Nullable DryRunReads dryRun) {
         this.context = context;
         this.owner = owner;
         this.held = new HeldStripes(context, owner);
-        this.access = new KeyspaceAccess(context, owner, mayWaitForDisk, held, dryRunner);
+        this.access = new KeyspaceAccess(context, owner, mayWaitForDisk, held, dryRun);
         this.log = new BatchEffects(new LogBuffer(!mayWaitForDisk));
         this.mode = new BatchMode(context);
         this.rowAccess = new RowAccess(access, mode, rows, metaIndex, undo, trash, wants, this::holdsAllKeys);

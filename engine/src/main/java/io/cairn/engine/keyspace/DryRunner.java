@@ -6,6 +6,7 @@ import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.WouldBlockException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Confined to one thread at a time.</i>
  */
-final class DryRunner {
+final class DryRunner implements DryRunReads {
     private static final Logger LOG = LoggerFactory.getLogger(DryRunner.class);
 
     /** One pass for the keys and one for their elements. */
@@ -33,7 +34,7 @@ final class DryRunner {
     /** Longer rows are in blob files, which are not cached, so a command would read them again. */
     private static final int MAX_ROW_BYTES = 256 << 10;
 
-    private final RowPrefetcher prefetcher;
+    private final Consumer<List<Runnable>> inParallel;
     private final CommandBatch batch;
     private ReadOptions options = ReadOptions.PREFETCH;
     private int serialReads;
@@ -41,8 +42,8 @@ final class DryRunner {
     private volatile boolean needsAnotherPass; // set by the threads that load the collected rows
 
     @SuppressWarnings("NullAway") // the batch only stores the reference
-    DryRunner(EngineContext context, RowPrefetcher prefetcher) {
-        this.prefetcher = prefetcher;
+    DryRunner(EngineContext context, Consumer<List<Runnable>> inParallel) {
+        this.inParallel = inParallel;
         this.batch = new CommandBatch(context, this);
         batch.mode().importing(true); // a stream accesses keys that have expired by now
     }
@@ -63,7 +64,7 @@ final class DryRunner {
             List<Runnable> reads = collected;
             collected = new ArrayList<>(0);
             needsAnotherPass = false;
-            prefetcher.runInParallel(reads);
+            inParallel.accept(reads);
             if (!isComplete || !needsAnotherPass) {
                 return isComplete;
             }
@@ -88,12 +89,13 @@ final class DryRunner {
         }
     }
 
-    ReadOptions options() {
+    @Override
+    public ReadOptions options() {
         return options;
     }
 
-    /** Performs a point read, or collects it and returns null. */
-    byte @Nullable [] read(Family family, Function<ReadOptions, byte @Nullable []> read) {
+    @Override
+    public byte @Nullable [] read(Family family, Function<ReadOptions, byte @Nullable []> read) {
         // Each node of a rank index names the next one, and a value row is never absent.
         if (family == Family.SCORES || family == Family.VALUES || serialReads-- > 0) {
             byte[] row = read.apply(options);

@@ -1,5 +1,7 @@
 package io.cairn.engine.keyspace;
 
+import io.cairn.engine.rows.DiskReads;
+import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.UsageClock;
 import io.cairn.wal.time.Clock;
 import java.nio.charset.StandardCharsets;
@@ -38,7 +40,7 @@ public final class EngineContext {
     private final Clock clock;
     private final Watches watches = new Watches();
     private final CommittedOffset committed = new CommittedOffset();
-    private final RowPrefetcher prefetcher = new RowPrefetcher(this);
+
     private final AtomicLong systemChanges = new AtomicLong();
     private final LongAdder expiredKeys = new LongAdder();
     private final LongAdder changeCount = new LongAdder();
@@ -49,6 +51,7 @@ public final class EngineContext {
     private volatile Limits limits = Limits.DEFAULT;
     private volatile long maxHeapBytes = Long.MAX_VALUE;
     private volatile SharedHeap sharedHeap = SharedHeap.ENDLESS;
+    private volatile int fixedDiskThreads;
     private volatile boolean lazyExpire;
     private volatile boolean primary = true;
     private volatile boolean importMode;
@@ -117,9 +120,24 @@ public final class EngineContext {
         systemChanges.incrementAndGet();
     }
 
-    /** Returns the prefetcher for the rows of the current keyspace. */
-    public RowPrefetcher prefetcher() {
-        return prefetcher;
+    /** The number of threads that a pool may use for disk reads now. */
+    public int diskThreads() {
+        int fixed = fixedDiskThreads;
+        if (fixed > 0) {
+            return fixed;
+        }
+        ReadPool pool = keyspace().store().readPool();
+        return pool == null ? DiskReads.MIN_CONCURRENCY : pool.reads().concurrency();
+    }
+
+    /** The value that overrides {@link #diskThreads}, or 0 if that follows the latency of the disk. */
+    public int fixedDiskThreads() {
+        return fixedDiskThreads;
+    }
+
+    /** Sets {@link #fixedDiskThreads()}. */
+    public void fixedDiskThreads(int threads) {
+        fixedDiskThreads = threads;
     }
 
     /** Optimistic transactions' watched keys. */

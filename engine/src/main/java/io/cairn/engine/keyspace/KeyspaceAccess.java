@@ -18,23 +18,23 @@ final class KeyspaceAccess {
     private final int owner;
     private final boolean mayWaitForDisk;
     private final HeldStripes held;
-    private final @Nullable DryRunner dryRunner;
+    private final @Nullable DryRunReads dryRun;
     private boolean avoidsDiskUnderLock;
     private @Nullable Keyspace keyspace;
     private boolean open;
     private boolean exclusive;
 
     KeyspaceAccess(
-            EngineContext context, int owner, boolean mayWaitForDisk, HeldStripes held, @Nullable DryRunner dryRunner) {
+            EngineContext context, int owner, boolean mayWaitForDisk, HeldStripes held, @Nullable DryRunReads dryRun) {
         this.held = held;
-        this.dryRunner = dryRunner;
+        this.dryRun = dryRun;
         this.context = context;
         this.owner = owner;
         this.mayWaitForDisk = mayWaitForDisk;
     }
 
     void open() {
-        if (!exclusive && dryRunner == null) {
+        if (!exclusive && dryRun == null) {
             context.keyspaceLock.enter(owner);
         }
         open = true;
@@ -43,7 +43,7 @@ final class KeyspaceAccess {
 
     void close() {
         open = false;
-        if (dryRunner != null) {
+        if (dryRun != null) {
             keyspace = null; // an idle runner must not retain a replaced keyspace
         } else if (!exclusive) {
             context.keyspaceLock.leave(owner);
@@ -98,7 +98,7 @@ final class KeyspaceAccess {
     }
 
     boolean isDryRun() {
-        return dryRunner != null;
+        return dryRun != null;
     }
 
     void avoidDiskUnderLock(boolean avoids) {
@@ -106,8 +106,8 @@ final class KeyspaceAccess {
     }
 
     ReadOptions readOptions() {
-        if (dryRunner != null) {
-            return dryRunner.options();
+        if (dryRun != null) {
+            return dryRun.options();
         }
         boolean mayWait = exclusive || mayWaitForDisk && !(avoidsDiskUnderLock && held.holdsAny());
         return mayWait ? ReadOptions.DISK : ReadOptions.MEMORY;
@@ -121,9 +121,9 @@ final class KeyspaceAccess {
     /** Reads the stored meta row of a key, or only its head unless {@code withValue}. */
     byte @Nullable [] meta(int hash, int namespace, byte[] key, boolean withValue, boolean once) {
         RowStore store = keyspace().store();
-        return dryRunner == null
+        return dryRun == null
                 ? meta(store, hash, namespace, key, withValue, readOptions(once))
-                : dryRunner.read(Family.META, options -> meta(store, hash, namespace, key, withValue, options));
+                : dryRun.read(Family.META, options -> meta(store, hash, namespace, key, withValue, options));
     }
 
     private static byte @Nullable [] meta(
@@ -134,16 +134,16 @@ final class KeyspaceAccess {
     /** Reads the complete meta row of a key whose head is known. */
     byte @Nullable [] value(int hash, int namespace, byte[] key) {
         RowStore store = keyspace().store();
-        return dryRunner == null
+        return dryRun == null
                 ? store.meta(hash, namespace, key, readOptions())
-                : dryRunner.read(Family.VALUES, options -> store.meta(hash, namespace, key, options));
+                : dryRun.read(Family.VALUES, options -> store.meta(hash, namespace, key, options));
     }
 
     /** Reads a stored row of ROWS, SCORES or SYSTEM. */
     byte @Nullable [] row(Family family, byte[] key, boolean once) {
         RowStore store = keyspace().store();
-        return dryRunner == null
+        return dryRun == null
                 ? store.get(family, key, readOptions(once))
-                : dryRunner.read(family, options -> store.get(family, key, options));
+                : dryRun.read(family, options -> store.get(family, key, options));
     }
 }

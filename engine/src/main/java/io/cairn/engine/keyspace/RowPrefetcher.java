@@ -1,6 +1,5 @@
 package io.cairn.engine.keyspace;
 
-import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.SplitRow;
 import java.util.ArrayDeque;
@@ -25,9 +24,8 @@ import java.util.function.Predicate;
 public final class RowPrefetcher {
     private final EngineContext context;
     private final Deque<DryRunner> idleRunners = new ConcurrentLinkedDeque<>();
-    private volatile int fixedConcurrency;
-
-    RowPrefetcher(EngineContext context) {
+    /** Creates a prefetcher for the current keyspace of a context. */
+    public RowPrefetcher(EngineContext context) {
         this.context = context;
     }
 
@@ -38,22 +36,7 @@ public final class RowPrefetcher {
 
     /** The number of threads that a pool may use for disk reads now. */
     public int concurrency() {
-        int fixed = fixedConcurrency;
-        if (fixed > 0) {
-            return fixed;
-        }
-        ReadPool pool = context.keyspace().store().readPool();
-        return pool == null ? DiskReads.MIN_CONCURRENCY : pool.reads().concurrency();
-    }
-
-    /** The value that overrides {@link #concurrency}, or 0 if that follows the latency of the disk. */
-    public int fixedConcurrency() {
-        return fixedConcurrency;
-    }
-
-    /** Sets {@link #fixedConcurrency()}. */
-    public void fixedConcurrency(int threads) {
-        fixedConcurrency = threads;
+        return context.diskThreads();
     }
 
     /** Whether the key's meta row is cached and belongs to a collection that is stored in rows. */
@@ -83,7 +66,7 @@ public final class RowPrefetcher {
 
     private boolean withRunner(Predicate<DryRunner> work) {
         DryRunner idle = idleRunners.pollLast();
-        DryRunner runner = idle == null ? new DryRunner(context, this) : idle;
+        DryRunner runner = idle == null ? new DryRunner(context, this::runInParallel) : idle;
         AtomicBoolean result = new AtomicBoolean();
         new Prefetch(() -> result.set(work.test(runner))).run();
         idleRunners.add(runner);

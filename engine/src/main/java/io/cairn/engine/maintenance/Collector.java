@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.RowPrefetcher;
 import io.cairn.engine.keyspace.Step;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
@@ -63,7 +64,7 @@ public final class Collector {
 
     public Collector(EngineContext context) {
         this.context = context;
-        this.prefetch = new SortedPrefetch(context.prefetcher());
+        this.prefetch = new SortedPrefetch(new RowPrefetcher(context));
     }
 
     /** Returns the number of collections whose rows have been deleted. May be called from any thread. */

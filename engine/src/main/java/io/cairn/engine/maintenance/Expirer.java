@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Event;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.RowPrefetcher;
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
@@ -111,7 +112,7 @@ final class Expirer {
     Expirer(EngineContext context) {
         this.context = context;
         this.batch = new CommandBatch(context, true);
-        this.prefetch = new SortedPrefetch(context.prefetcher());
+        this.prefetch = new SortedPrefetch(new RowPrefetcher(context));
     }
 
     /** Keys deleted by active expiry, that is, before a command accessed them. */

@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.BatchTooLargeException;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.Divergence;
+import io.cairn.engine.keyspace.RowPrefetcher;
 import io.cairn.engine.keyspace.SlotControlRecord;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
@@ -87,6 +88,7 @@ public final class StreamApplier {
     private final CommandBatch batch;
     private final CommandExecutor executor;
     private final Control control;
+    private final RowPrefetcher unitPrefetcher;
     private final RequestDecoder decoder = RequestDecoder.ofStream();
     private final List<Queued> unit = new ArrayList<>();
 
@@ -108,6 +110,7 @@ public final class StreamApplier {
         this.batch = batch;
         this.executor = executor;
         this.control = control;
+        this.unitPrefetcher = new RowPrefetcher(batch.context());
         this.db = Math.max(db, 0);
         this.appliedDb = this.db;
         this.decoded = position;
@@ -360,12 +363,10 @@ public final class StreamApplier {
     /** Loads the rows of the unit's next commands after one had to read from disk. Returns the index after them. */
     private int prefetchUnit(int from) {
         int to = Math.min(unit.size(), from + StreamPrefetcher.MAX_COMMANDS);
-        batch.context()
-                .prefetcher()
-                .loadAll(unit.subList(from, to).stream()
-                        .map(command -> executor.dryRun(command.db(), command.args()))
-                        .filter(Objects::nonNull)
-                        .toList());
+        unitPrefetcher.loadAll(unit.subList(from, to).stream()
+                .map(command -> executor.dryRun(command.db(), command.args()))
+                .filter(Objects::nonNull)
+                .toList());
         return to;
     }
 

@@ -56,7 +56,7 @@ public final class StreamPrefetcher {
      * @param upcoming returns the reader's buffer, positioned after the last decoded command; it is not modified
      */
     public StreamPrefetcher(EngineContext context, CommandExecutor executor, Supplier<ByteBuffer> upcoming) {
-        this.prefetcher = context.prefetcher();
+        this.prefetcher = new RowPrefetcher(context);
         this.executor = executor;
         this.upcoming = upcoming;
     }

@@ -298,7 +298,7 @@ public final class Server implements AutoCloseable {
         EngineOptions options = settings.options().withClock(clock);
         options.rocks().pool().count(MemoryBudgetInfo::networkBytes); // for as long as the pool exists
         Engine engine = Engine.take(options, executor, steps);
-        engine.context().prefetcher().fixedConcurrency((int) configuration.number(Directives.DISK_THREADS));
+        engine.context().fixedDiskThreads((int) configuration.number(Directives.DISK_THREADS));
         Server server;
         try {
             settings.follow(engine);

@@ -75,7 +75,7 @@ final class ServerSection {
                     .add("engine", configuration.text(Directives.ENGINE))
                     .add("io_threads_active", 1)
                     .add("io_threads", configuration.number(Directives.IO_THREADS))
-                    .add("disk_threads", engine.context().prefetcher().concurrency());
+                    .add("disk_threads", engine.context().diskThreads());
         });
     }
 

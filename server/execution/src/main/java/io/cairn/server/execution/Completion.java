@@ -13,6 +13,12 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface Completion {
     /**
+     * The rows of a command are loaded, and its event loop should retry it. There it shares a commit with other commands,
+     * whereas many pool threads would queue for the lock of one large collection.
+     */
+    Need PREFETCHED = new Need() {};
+
+    /**
      * Called when the commands have run.
      *
      * @param durablePosition WAL position that must be durable before the replies are sent under

@@ -55,6 +55,7 @@ final class PooledRun implements Recipient {
     private final List<Request> requests;
     private final long heapBytes;
     private final boolean mayReturn;
+    private final RowPrefetcher prefetcher;
     private final IntPredicate busy;
     private final Completion completion;
     private final ReplyBuffer replies = new ReplyBuffer(new byte[FIRST_BYTES]);
@@ -76,7 +77,7 @@ final class PooledRun implements Recipient {
      * Creates a run.
      *
      * @param heapBytes heap reserved for large values that the first request reads; later requests have no reservation
-     * @param mayReturn whether {@link #run} may return {@link Scheduler#PREFETCHED}
+     * @param mayReturn whether {@link #run} may return {@link Completion#PREFETCHED}
      * @param busy tests whether a lock owner is running a script beyond the busy threshold
      */
     PooledRun(
@@ -84,12 +85,14 @@ final class PooledRun implements Recipient {
             List<Request> requests,
             long heapBytes,
             boolean mayReturn,
+            RowPrefetcher prefetcher,
             IntPredicate busy,
             Completion completion) {
         this.session = session;
         this.requests = requests;
         this.heapBytes = heapBytes;
         this.mayReturn = mayReturn;
+        this.prefetcher = prefetcher;
         this.busy = busy;
         this.completion = completion;
     }
@@ -134,7 +137,7 @@ final class PooledRun implements Recipient {
                 hasStarted = true;
                 prefetchAll(worker);
                 if (mayReturn && prefetches == 1) {
-                    return Scheduler.PREFETCHED;
+                    return Completion.PREFETCHED;
                 }
             }
             while (answered < requests.size()) {
@@ -157,7 +160,6 @@ final class PooledRun implements Recipient {
 
     /** Loads the rows of a pipeline, or of a single command that would otherwise miss under its locks. */
     private void prefetchAll(Worker worker) {
-        RowPrefetcher prefetcher = worker.batch().context().prefetcher();
         if (!prefetcher.hasDisk()) {
             return;
         }
@@ -171,7 +173,6 @@ final class PooledRun implements Recipient {
 
     /** Loads the rows of a request, or of the command at which its script has missed. No keys may be locked. */
     private void prefetch(Worker worker, Request request, @Nullable DryRun ofScript) {
-        RowPrefetcher prefetcher = worker.batch().context().prefetcher();
         boolean isComplete;
         if (ofScript != null) {
             isComplete = prefetcher.load(ofScript);
@@ -192,7 +193,7 @@ final class PooledRun implements Recipient {
     private boolean avoidsDisk(Worker worker, Request request) {
         Requirements requirements = worker.requirements();
         return prefetches < (requirements.runsScript(session, request.entry()) ? MAX_SCRIPT_PREFETCHES : MAX_PREFETCHES)
-                && worker.batch().context().prefetcher().hasDisk()
+                && prefetcher.hasDisk()
                 && !needsAllKeys
                 && !requirements.leavesLoop(session, request.entry(), request.args());
     }

@@ -2,6 +2,7 @@ package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.BlockingBatch;
 import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.RowPrefetcher;
 import io.cairn.engine.rows.Need;
 import io.cairn.server.blocking.Waiters;
 import io.cairn.server.command.CommandTable;
@@ -28,16 +29,12 @@ import org.slf4j.LoggerFactory;
  * <p><i>Thread-safe.</i>
  */
 public final class Scheduler implements AutoCloseable {
-    /**
-     * The rows of a command are loaded, and its event loop should retry it. There it shares a commit with other commands,
-     * whereas many pool threads would queue for the lock of one large collection.
-     */
-    public static final Need PREFETCHED = new Need() {};
 
     private static final Logger LOG = LoggerFactory.getLogger(Scheduler.class);
     private static final long MEMORY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final WorkerPool pool;
+    private final RowPrefetcher prefetcher;
     private final ConditionPoller conditions;
     private final Transactions transactions;
     private final IntPredicate busy;
@@ -56,6 +53,7 @@ public final class Scheduler implements AutoCloseable {
             IntPredicate busy) {
         this.transactions = transactions;
         this.busy = busy;
+        prefetcher = new RowPrefetcher(context);
         pool = new WorkerPool(
                 context,
                 batch -> new Worker(
@@ -73,11 +71,11 @@ public final class Scheduler implements AutoCloseable {
      * Runs a session's commands sequentially and then calls {@code completion}.
      *
      * @param heapBytes heap reserved for the large values that the first command reads in full
-     * @param mayReturn whether a single command that takes locks may instead be returned with {@link #PREFETCHED}
+     * @param mayReturn whether a single command that takes locks may instead be returned with {@link Completion#PREFETCHED}
      */
     public void submit(
             Session session, List<Request> requests, long heapBytes, boolean mayReturn, Completion completion) {
-        schedule(new PooledRun(session, requests, heapBytes, mayReturn, busy, completion));
+        schedule(new PooledRun(session, requests, heapBytes, mayReturn, prefetcher, busy, completion));
     }
 
     /** Number of clients waiting for a thread. */

@@ -2,7 +2,6 @@ package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.RowPrefetcher;
 import io.cairn.engine.rows.ElasticPool;
 import java.util.EnumMap;
 import java.util.List;
@@ -17,7 +16,7 @@ import java.util.function.IntPredicate;
  * The threads for commands that wait for the disk or for other batches, or that run for a long time.
  *
  * <p>The threads are divided into {@linkplain Lane lanes}, so that one kind of command cannot starve another. The disk
- * lane has as many threads as the latency of the disk calls for ({@link RowPrefetcher#concurrency}).
+ * lane has as many threads as the latency of the disk calls for ({@link EngineContext#diskThreads}).
  *
  * <p><i>Thread-safe.</i>
  */
@@ -64,11 +63,11 @@ final class WorkerPool implements AutoCloseable {
 
     private final Map<Lane, ElasticPool<Task>> pools = new EnumMap<>(Lane.class);
     private final List<Integer> scriptBatches = new CopyOnWriteArrayList<>();
-    private final RowPrefetcher prefetcher;
+    private final EngineContext context;
 
     /** Creates the lanes, whose threads start on demand; {@code workers} creates the worker for a batch. */
     WorkerPool(EngineContext context, Function<CommandBatch, Worker> workers) {
-        prefetcher = context.prefetcher();
+        this.context = context;
         for (Lane lane : Lane.values()) {
             pools.put(
                     lane,
@@ -98,7 +97,7 @@ final class WorkerPool implements AutoCloseable {
     }
 
     private int size(Lane lane) {
-        return lane.size(prefetcher.concurrency());
+        return lane.size(context.diskThreads());
     }
 
     private ElasticPool<Task> pool(Lane lane) {

@@ -519,7 +519,7 @@ final class ClientRun {
         if (isRetry) {
             sameRequest();
         }
-        wasPrefetched = missing == Scheduler.PREFETCHED;
+        wasPrefetched = missing == Completion.PREFETCHED;
         for (int i = left.size() - 1; i >= 0; i--) {
             putBack(left.get(i));
         }
