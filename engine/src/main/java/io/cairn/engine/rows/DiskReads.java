@@ -23,6 +23,7 @@ public final class DiskReads {
             (int) Math.min(128, Runtime.getRuntime().maxMemory() / LargeRows.THRESHOLD_BYTES / 4);
 
     private static final long MIN_DISK_NANOS = 50_000;
+    private static final long SLOW_NANOS = 500_000;
 
     /** A core can start a read about this often. */
     private static final long CPU_NANOS_PER_READ = 20_000;
@@ -118,6 +119,11 @@ public final class DiskReads {
     public int concurrency() {
         long wanted = PROCESSORS * quartileNanos / CPU_NANOS_PER_READ;
         return (int) Math.max(MIN_CONCURRENCY, Math.min(MAX_CONCURRENCY, wanted));
+    }
+
+    /** Whether reads are waiting for a disk that is as slow as a network volume, and probably has a capped throughput. */
+    public boolean isSlowAndBusy() {
+        return quartileNanos >= SLOW_NANOS && inFlight.sum() > 0;
     }
 
     /** Adds statistics under their INFO names. */

@@ -26,6 +26,8 @@ import org.slf4j.LoggerFactory;
 public final class ElasticPool<T> implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ElasticPool.class);
 
+    private static final long RETRY_NANOS = 100_000_000;
+
     private final String name;
     private final long stackBytes;
     private final Supplier<Consumer<T>> runners;
@@ -113,6 +115,10 @@ public final class ElasticPool<T> implements AutoCloseable {
         return task;
     }
 
+    private synchronized void requeue(T task) {
+        queue.addFirst(task);
+    }
+
     private final class PoolThread extends Thread {
         private volatile boolean isIdle;
         private @Nullable Consumer<T> runner;
@@ -142,10 +148,21 @@ public final class ElasticPool<T> implements AutoCloseable {
         private void runNext() {
             T task = take(this);
             if (task != null) {
+                runnerFor(task).accept(task);
+            }
+        }
+
+        /** A task that gets no runner stays in the queue, because its client waits for a reply. */
+        private Consumer<T> runnerFor(T task) {
+            try {
                 if (runner == null) {
                     runner = runners.get();
                 }
-                runner.accept(task);
+                return runner;
+            } catch (RuntimeException | Error e) {
+                requeue(task);
+                LockSupport.parkNanos(ElasticPool.this, RETRY_NANOS);
+                throw e;
             }
         }
     }

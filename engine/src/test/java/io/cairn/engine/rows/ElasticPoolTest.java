@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class ElasticPoolTest {
@@ -64,5 +65,20 @@ class ElasticPoolTest {
         released.join();
         pool.add(blocked(), 1);
         assertEquals(List.of(), pool.drain());
+    }
+
+    @Test
+    void keepsATaskWhoseRunnerCannotBeCreated() {
+        AtomicInteger attempts = new AtomicInteger();
+        try (ElasticPool<Runnable> failing = new ElasticPool<>("test", 0, () -> {
+            if (attempts.getAndIncrement() == 0) {
+                throw new OutOfMemoryError("simulated");
+            }
+            return Runnable::run;
+        })) {
+            CompletableFuture<Integer> ran = new CompletableFuture<>();
+            failing.add(() -> ran.complete(attempts.get()), 1);
+            assertEquals(2, ran.join());
+        }
     }
 }

@@ -123,7 +123,7 @@ public final class ReplicaFeed {
         return reported < 0 ? -1 : Math.max(reported, acknowledged);
     }
 
-    /** How long the replica needs to apply what it has {@linkplain #received received}. */
+    /** How long the replica needs to apply the WAL up to its end on this node. */
     public ApplyLag.Estimate applyLag() {
         return applyLag.estimate();
     }
@@ -286,7 +286,8 @@ public final class ReplicaFeed {
             }
         }
         received = Math.max(received, ack.received());
-        applyLag.sample(received(), acknowledged, nowMillis);
+        // A promotion must also fetch and apply what the replica has yet to receive.
+        applyLag.sample(received() < 0 ? -1 : wal.end(), acknowledged, nowMillis);
         if (state == State.ONLINE && caughtUpOffset >= 0 && offset >= caughtUpOffset) {
             caughtUpOffset = -1;
             feeds.fullSyncBackoff().succeeded(name());

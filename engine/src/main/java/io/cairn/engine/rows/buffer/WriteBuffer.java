@@ -529,6 +529,9 @@ public final class WriteBuffer {
     private void runFlusher() {
         while (!closed) {
             try {
+                if (fullDisk != null) {
+                    target.bytesPerSecond(filledBytes); // the compactions that free the disk need a current rate too
+                }
                 between(() -> {
                     if (isFlushDue && memtables.frozen == null) {
                         freeze();

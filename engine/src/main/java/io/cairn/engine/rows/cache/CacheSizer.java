@@ -74,6 +74,11 @@ final class CacheSizer {
         }
     }
 
+    /** Lets the cache take all that is free at once, because the store that it replaces has been closed. */
+    synchronized void takeFreeMemory() {
+        memory.limitBytes(availableBytes());
+    }
+
     /** The work of one period. */
     synchronized void adjust() {
         if (pool.isLimited()) {

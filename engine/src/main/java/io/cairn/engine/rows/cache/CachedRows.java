@@ -45,6 +45,11 @@ public final class CachedRows implements AutoCloseable {
         return Math.min(maxBytes, memory.limitBytes());
     }
 
+    /** Raises the capacity to what the pool has free now, instead of gradually. */
+    public void takeFreeMemory() {
+        sizer.takeFreeMemory();
+    }
+
     CacheSizer sizer() {
         return sizer;
     }

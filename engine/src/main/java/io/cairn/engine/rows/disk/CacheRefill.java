@@ -34,7 +34,7 @@ final class CacheRefill {
     /** A point read costs as much as scanning this many rows, so sparser hot rows are left to be read on demand. */
     private static final int SCANNED_PER_HOT_ROW_MAX = 64;
 
-    private static final int THREADS = 4;
+    private static final int BYTES_PER_SCANNED_ROW = 256;
     private static final long SAVE_MILLIS = 60_000;
 
     /** The period grows by a millisecond per this many cached rows, so that saving takes 1 % of the time at most. */
@@ -101,6 +101,7 @@ final class CacheRefill {
         RowCache keys = cache.of(RowCache.Kind.METAS);
         boolean hasAllKeys = false;
         try {
+            cache.takeFreeMemory();
             if (!fits(Family.META, Family.VALUES, Family.ROWS)) {
                 warmHotRows(warmer);
             }
@@ -152,15 +153,18 @@ final class CacheRefill {
         }
     }
 
-    /** In META, the scan also passes over the value rows, which count by their size. */
+    /** Long rows count by their size. A scan would also load every blob, so it is not used for elements that have many. */
     private boolean isDense(long hotRows, Family family) {
-        long valueRows = family == Family.META ? database.bytes(Family.VALUES) / 256 : 0;
-        return hotRows > 0 && hotRows >= (database.estimatedRows(family) + valueRows) / SCANNED_PER_HOT_ROW_MAX;
+        long bytes = database.bytes(family) + (family == Family.META ? database.bytes(Family.VALUES) : 0);
+        long cost = Math.max(database.estimatedRows(family), bytes / BYTES_PER_SCANNED_ROW);
+        return hotRows > 0
+                && hotRows >= cost / SCANNED_PER_HOT_ROW_MAX
+                && database.blobBytes(family) <= database.tuning().options().workBytes();
     }
 
     /** Scans a column family in parallel ranges, and returns whether all of them were completed. */
     private boolean scan(Family family, BiPredicate<byte[], byte @Nullable []> range) {
-        List<byte[]> splits = database.splitKeys(family, THREADS);
+        List<byte[]> splits = database.splitKeys(family, WarmupPace.THREADS);
         List<Thread> threads = new ArrayList<>();
         AtomicInteger completed = new AtomicInteger();
         try {

@@ -11,13 +11,11 @@ import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.HotRows;
 import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RowCache;
-import io.cairn.wal.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
@@ -28,8 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Warms the row cache with keys, with the elements of each set, hash and sorted set, or with the rows that were hot
  * before. A sequential scan costs a tenth of the equivalent point lookups, and afterwards the caches can also prove
- * that a row is absent. It runs at full speed at first, while most requests miss the cache, and later pauses to leave
- * most of the CPU time to other threads.
+ * that a row is absent. {@link WarmupPace} sets its speed.
  *
  * <p>Rows are added between commits, updated with any newer version from the write buffer. A scan that reports
  * success must have passed on every row, because the caches and the key filter then treat all others as absent.
@@ -48,9 +45,6 @@ final class CacheWarmer {
     /** A placeholder for rows that are too long to cache. Loading them could exhaust the heap. */
     private static final byte[] TOO_LONG = new byte[RowCache.TOO_LONG];
 
-    private static final long FULL_SPEED_NANOS = TimeUnit.SECONDS.toNanos(20);
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-
     /**
      * Reads from the write buffer and RocksDB, bypassing all caches. Caches are notified of a commit one after another,
      * so another cache may still lack a row that the cache being filled has already skipped.
@@ -65,13 +59,14 @@ final class CacheWarmer {
     private final Lock writing;
     private final Set<Long> versions = new ConcurrentSkipListSet<>();
     private int collections; // guarded by the commit lock
-    private final long startNanos = Stopwatch.nanos();
+    private final WarmupPace pace;
 
     /** @param writing the lock that every commit holds */
-    CacheWarmer(Stored store, WriteBuffer buffer, Lock writing) {
+    CacheWarmer(Stored store, WriteBuffer buffer, Lock writing, WarmupPace pace) {
         this.store = store;
         this.buffer = buffer;
         this.writing = writing;
+        this.pace = pace;
     }
 
     /**
@@ -136,6 +131,7 @@ final class CacheWarmer {
             IntPredicate wanted,
             Predicate<List<RowCache.Row>> cache) {
         List<RowCache.Row> rows = new ArrayList<>(BATCH_ROWS);
+        long rowBytes = pace.rowBytes(family, withValues);
         for (byte[] next = from; next != null; ) {
             long flushed = buffer.flushedFrame();
             byte[] first = next;
@@ -157,9 +153,7 @@ final class CacheWarmer {
                         writing.unlock();
                     }
                     next = stored.valid() ? stored.key() : null;
-                    if (Stopwatch.nanos() - startNanos > FULL_SPEED_NANOS) {
-                        LockSupport.parkNanos(this, PAUSE_NANOS * scanned / BATCH_ROWS);
-                    }
+                    LockSupport.parkNanos(this, pace.pauseNanos(scanned, rowBytes));
                 }
             }
         }

@@ -142,12 +142,12 @@ public final class RocksRowStore implements RowStore {
     private RocksRowStore(RocksDatabase database, RocksWriter writer, Path directory, RocksOptions options) {
         this.database = database;
         this.writer = writer;
+        this.options = options; // before the write buffer, which may flush at once
         this.readPool = new ReadPool(database.reads());
         this.files = new SstIngester(database, writer, directory);
         this.pacer = new CompactionPacer(database);
         this.buffer = new WriteBuffer(new Flush(), options.writeBufferBytes(), directory, files.flushedFrame());
         this.idle = new IdleCompactor(database, writer, buffer, options);
-        this.options = options;
         this.tables = new TableSizes(directory);
         long cacheBytes = options.rowCacheBytes() < MIN_CACHE_BYTES ? 0 : options.rowCacheBytes();
         long heapShareBytes = Math.min(cacheBytes, Runtime.getRuntime().maxMemory());
@@ -483,7 +483,11 @@ public final class RocksRowStore implements RowStore {
     }
 
     private CacheWarmer newWarmer() {
-        return new CacheWarmer((family, from, to) -> stored(family, from, to, ReadOptions.DISK_ONCE), buffer, writing);
+        return new CacheWarmer(
+                (family, from, to) -> stored(family, from, to, ReadOptions.DISK_ONCE),
+                buffer,
+                writing,
+                new WarmupPace(database));
     }
 
     private void betweenCommits(Runnable task) {

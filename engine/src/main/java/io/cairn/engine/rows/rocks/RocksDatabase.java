@@ -474,7 +474,12 @@ public final class RocksDatabase {
 
     /** The approximate size of a column family's live data on disk, after compression. */
     public long bytes(Family family) {
-        return property(family, "rocksdb.estimate-live-data-size") + property(family, "rocksdb.live-blob-file-size");
+        return property(family, "rocksdb.estimate-live-data-size") + blobBytes(family);
+    }
+
+    /** The size of a column family's blob files. */
+    public long blobBytes(Family family) {
+        return property(family, "rocksdb.live-blob-file-size");
     }
 
     /** Adds statistics under their INFO names. */

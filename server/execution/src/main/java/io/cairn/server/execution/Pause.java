@@ -74,7 +74,9 @@ public final class Pause {
         State now = state;
         EngineContext context = batch.context();
         boolean onlyReads = entry.is(Flag.READONLY) && !entry.is(Flag.MAY_REPLICATE);
-        boolean slow = !onlyReads && isStalled(context, entry);
+        // An event loop has let a pooled command through. Checking again would starve it behind the faster writers.
+        boolean slow =
+                !onlyReads && (batch.mayWaitForDisk() ? context.keyspace().isBehind() : isStalled(context, entry));
         if (now == null && !slow && !changesRole || session.kind() == Session.Kind.REPLICA) {
             return null;
         }
@@ -107,7 +109,7 @@ public final class Pause {
         try {
             return calls == null || calls.test(batch, args) != MayWrite.Answer.NO;
         } catch (WouldBlockException e) {
-            return false; // the command will move to the worker pool, where it is checked again
+            return batch.mayWaitForDisk(); // from an event loop it moves to the worker pool, where it is checked again
         }
     }
 }
