@@ -13,23 +13,21 @@ class ElasticPoolTest {
     private final BlockingQueue<String> started = new LinkedBlockingQueue<>();
     private final CompletableFuture<Boolean> released = new CompletableFuture<>();
 
-    private Runnable blocked() {
-        return () -> {
-            started.add(Thread.currentThread().getName());
-            released.join();
-        };
+    private void block() {
+        started.add(Thread.currentThread().getName());
+        released.join();
     }
 
     @Test
     void growsUpToTheCurrentLimit() throws InterruptedException {
         try (ElasticPool<Runnable> pool = new ElasticPool<>("test", 0, () -> Runnable::run)) {
             try {
-                pool.add(blocked(), 1);
+                pool.add(this::block, 1);
                 assertEquals("test-1", started.take());
-                pool.add(blocked(), 1);
+                pool.add(this::block, 1);
                 assertEquals(1, pool.waiting());
 
-                Runnable last = blocked();
+                Runnable last = this::block;
                 pool.add(last, 2);
                 assertEquals("test-2", started.take());
                 assertEquals(List.of(last), pool.drain());
@@ -48,7 +46,7 @@ class ElasticPoolTest {
                         throw new StackOverflowError();
                     },
                     1);
-            pool.add(blocked(), 1);
+            pool.add(this::block, 1);
             assertEquals("test-1", started.take());
         }
     }
@@ -63,7 +61,7 @@ class ElasticPoolTest {
                 },
                 1);
         released.join();
-        pool.add(blocked(), 1);
+        pool.add(this::block, 1);
         assertEquals(List.of(), pool.drain());
     }
 

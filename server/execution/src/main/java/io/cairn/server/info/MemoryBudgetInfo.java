@@ -41,11 +41,16 @@ public final class MemoryBudgetInfo {
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
         long blockCache = metrics.getOrDefault("block_cache_bytes", 0L);
         long network = networkBytes();
-        share(fields, "pool", budget.poolBytes(), blockCache + rowCache + network);
-        share(fields, "block_cache", metrics.getOrDefault("block_cache_capacity_bytes", 0L), blockCache);
-        share(fields, "row_cache", metrics.getOrDefault("row_cache_capacity_bytes", 0L), rowCache);
+        long blockCapacity = metrics.getOrDefault("block_cache_capacity_bytes", 0L);
+        long rowCapacity = metrics.getOrDefault("row_cache_capacity_bytes", 0L);
+        // The targets add up to the budget, so that of the row cache omits what it borrows from the block cache.
+        long rest = Math.max(0, budget.poolBytes() - blockCapacity - network);
+        long rowTarget = rowCapacity > budget.poolBytes() ? rowCapacity : Math.min(rowCapacity, rest);
+        fields.add("memory_pool_bytes", budget.poolBytes()).add("memory_pool_used", blockCache + rowCache + network);
+        share(fields, "block_cache", blockCapacity, blockCache);
+        share(fields, "row_cache", rowTarget, rowCache);
         share(fields, "write_buffer", budget.writeBufferBytes(), metrics.getOrDefault("memtable_bytes", 0L));
-        share(fields, "network", Math.max(network, budget.poolBytes() - blockCache), network);
+        share(fields, "network", network + Math.max(0, rest - rowTarget), network);
     }
 
     /** The off-heap memory of the network buffers. */
