@@ -10,7 +10,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.engine.rows.rocks.InspectedStore;
+import io.cairn.engine.rows.rocks.FileChecksums;
 import io.cairn.engine.types.Libraries;
 import io.cairn.engine.types.StoredValues;
 import io.cairn.wal.Pin;
@@ -109,7 +109,7 @@ public final class Checkpoint implements Closeable {
      */
     public static void verify(Path file, String name) throws IOException {
         if (name.endsWith(".sst") || name.endsWith(".blob")) {
-            InspectedStore.verify(file, name);
+            FileChecksums.verify(file, name);
         }
     }
 

@@ -9,6 +9,7 @@ import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.rocks.FileChecksums;
 import io.cairn.engine.rows.rocks.InspectedStore;
 import io.cairn.wal.CorruptLogException;
 import io.cairn.wal.Directory;
@@ -186,7 +187,7 @@ public final class DirectoryCheck {
             for (int i = 0; i < files.size(); i++, report.files++) {
                 step("verifying SST and blob files", i, files.size());
                 try {
-                    InspectedStore.verify(files.get(i));
+                    FileChecksums.verify(files.get(i));
                 } catch (CorruptStoreException e) {
                     report.add(Finding.Kind.CORRUPT_FILE, name(files.get(i)), problem(e));
                 }

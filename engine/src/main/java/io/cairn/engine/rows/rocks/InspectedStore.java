@@ -14,9 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.Options;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.SstFileReader;
 
 /**
  * The flushed rows of a stopped store, opened without changing any of its files.
@@ -84,36 +81,6 @@ public final class InspectedStore implements RowView {
             files.add(directory.resolve(SstIngester.FLUSH_PREFIX + Family.values()[intent[i]].columnFamily() + ".sst"));
         }
         return files;
-    }
-
-    /**
-     * Verifies all checksums in one of the {@link #files}.
-     *
-     * @throws CorruptStoreException if the file is corrupt or missing
-     */
-    public static void verify(Path file) throws IOException {
-        verify(file, file.toString());
-    }
-
-    /** Like {@link #verify(Path)}, for a copy of the file that has the given name in its store. */
-    public static void verify(Path file, String name) throws IOException {
-        if (!Files.exists(file)) {
-            throw new CorruptStoreException("the file is missing");
-        }
-        if (name.endsWith(".blob")) {
-            BlobFile.verify(file);
-            return;
-        }
-        try (Options options = new Options();
-                SstFileReader reader = new SstFileReader(options)) {
-            reader.open(file.toString());
-            reader.verifyChecksum();
-        } catch (RocksDBException e) {
-            if (RocksFailures.of("verify " + file, e) instanceof CorruptStoreException) {
-                throw new CorruptStoreException(String.valueOf(e.getMessage()), e);
-            }
-            throw new IOException("cannot read " + file + ": " + e.getMessage(), e);
-        }
     }
 
     /** Makes the rows of an interrupted flush visible. Returns false if no flush was interrupted. */

@@ -248,7 +248,7 @@ public final class RocksWriter implements AutoCloseable {
         }
         Path file = directory.resolve(name);
         try {
-            InspectedStore.verify(file, name);
+            FileChecksums.verify(file, name);
             return true;
         } catch (CorruptStoreException e) {
             if (Files.exists(file)) { // otherwise a compaction has replaced it

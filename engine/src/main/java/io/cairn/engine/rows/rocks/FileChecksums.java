@@ -1,0 +1,48 @@
+package io.cairn.engine.rows.rocks;
+
+import io.cairn.engine.rows.CorruptStoreException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
+
+/**
+ * Verifies an SST or blob file, without opening its store.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class FileChecksums {
+    private FileChecksums() {}
+
+    /**
+     * Verifies all checksums in a file.
+     *
+     * @throws CorruptStoreException if the file is corrupt or missing
+     */
+    public static void verify(Path file) throws IOException {
+        verify(file, file.toString());
+    }
+
+    /** Like {@link #verify(Path)}, for a copy of the file that has the given name in its store. */
+    public static void verify(Path file, String name) throws IOException {
+        if (!Files.exists(file)) {
+            throw new CorruptStoreException("the file is missing");
+        }
+        if (name.endsWith(".blob")) {
+            BlobFile.verify(file);
+            return;
+        }
+        try (Options options = new Options();
+                SstFileReader reader = new SstFileReader(options)) {
+            reader.open(file.toString());
+            reader.verifyChecksum();
+        } catch (RocksDBException e) {
+            if (RocksFailures.of("verify " + file, e) instanceof CorruptStoreException) {
+                throw new CorruptStoreException(String.valueOf(e.getMessage()), e);
+            }
+            throw new IOException("cannot read " + file + ": " + e.getMessage(), e);
+        }
+    }
+}
