@@ -1,5 +1,6 @@
 package io.cairn.bench.scale;
 
+import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.recovery.ReplicationPair;
 import java.io.IOException;
@@ -22,7 +23,6 @@ import redis.clients.jedis.Jedis;
  */
 record MemoryPressure(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Group strings) {
     private static final int LARGE_CLIENTS = 6;
-    private static final int TIMEOUT_MILLIS = 300_000;
 
     /** A value can have a quarter of the heap. */
     private static final int HEAP_SHARE = 5;
@@ -60,13 +60,13 @@ record MemoryPressure(Testbed testbed, SlowDisk disk, Node.Clients clients, Data
         for (int i = 0; i < LARGE_CLIENTS; i++) {
             int client = i;
             writers.add(CompletableFuture.supplyAsync(
-                    () -> writeAndRead(primary.server().port(), client, bytes >> client % 3 * 2, done),
+                    () -> writeAndRead(primary.server(), client, bytes >> client % 3 * 2, done),
                     task -> new Thread(task, "large-requests").start()));
         }
         try {
             new ReplicationPair(primary.server(), replica.server()).attach();
             while (!"up".equals(replica.server().info("replication", "master_link_status"))) {
-                primary.measure(clients, 1, strings.gets());
+                primary.measure(new Node.Clients(4, 1), 1, strings.gets());
             }
             replica.measure(clients, testbed.options().seconds, strings.gets());
         } finally {
@@ -79,12 +79,12 @@ record MemoryPressure(Testbed testbed, SlowDisk disk, Node.Clients clients, Data
         }
     }
 
-    private static long writeAndRead(int port, int client, int bytes, AtomicBoolean done) {
+    private static long writeAndRead(ServerProcess server, int client, int bytes, AtomicBoolean done) {
         byte[] key = ("large:" + client).getBytes(StandardCharsets.US_ASCII);
         byte[] value = new byte[bytes];
         new SplittableRandom(client).nextBytes(value);
         long requests = 0;
-        try (Jedis jedis = new Jedis("127.0.0.1", port, TIMEOUT_MILLIS)) {
+        try (Jedis jedis = server.client()) {
             for (; !done.get(); requests += 2) {
                 // An element takes more memory than a string, which is stored in chunks.
                 jedis.hset(key, key, value);

@@ -29,7 +29,11 @@ public final class DiskReads {
     private static final long CPU_NANOS_PER_READ = 20_000;
 
     private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
-    private static final int STEP_BITS = 5;
+    private static final int STEP_BITS = 4;
+
+    /** One in this many lookups of a thread is a sample of the latency. A prime avoids resonance with commands. */
+    private static final int SAMPLE_INTERVAL = 17;
+
     private static final ThreadLocal<OfThread> OF_THREAD = ThreadLocal.withInitial(OfThread::new);
 
     private static volatile @Nullable Consumer<ReadOptions> faults;
@@ -42,6 +46,8 @@ public final class DiskReads {
     public static final class OfThread {
         private long count;
         private long nanos;
+        private int lookups;
+        private long queuedNanos = -1; // when the lookup in progress began, if it is a sample
 
         private OfThread() {}
 
@@ -61,8 +67,8 @@ public final class DiskReads {
     private final LongAdder nanos = new LongAdder();
 
     /**
-     * An estimate of the first quartile of the latency. The mean would include the time that threads wait for a core,
-     * and would therefore call for more threads when there are already too many. A race loses only one sample.
+     * An estimate of the first quartile of the latency, without the time that threads wait for a core. That time would
+     * call for more threads when there are already too many. A race loses only one sample.
      */
     private volatile long quartileNanos = MIN_DISK_NANOS;
 
@@ -81,7 +87,12 @@ public final class DiskReads {
 
     /** Begins a read, and returns the value to pass to {@link #end}. */
     public long begin(ReadOptions mode) {
-        long begunNanos = mode.mayWait() ? Stopwatch.nanos() : 0;
+        long begunNanos = 0;
+        if (mode.mayWait()) {
+            OfThread own = ofThread();
+            own.queuedNanos = own.lookups++ % SAMPLE_INTERVAL == 0 ? RunQueue.waitedNanos() : -1;
+            begunNanos = Stopwatch.nanos();
+        }
         Consumer<ReadOptions> hook = faults;
         if (hook != null) {
             hook.accept(mode);
@@ -96,7 +107,12 @@ public final class DiskReads {
     public void end(ReadOptions mode, long begunNanos) {
         if (mode.mayWait()) {
             inFlight.decrement();
-            record(Stopwatch.nanos() - begunNanos);
+            long tookNanos = Stopwatch.nanos() - begunNanos;
+            long queuedBefore = ofThread().queuedNanos;
+            record(tookNanos);
+            if (queuedBefore >= 0 && tookNanos >= MIN_DISK_NANOS) {
+                sample(tookNanos - (RunQueue.waitedNanos() - queuedBefore));
+            }
         }
     }
 
@@ -109,6 +125,12 @@ public final class DiskReads {
         OfThread own = ofThread();
         own.count++;
         own.nanos += tookNanos;
+    }
+
+    void sample(long tookNanos) {
+        if (tookNanos < MIN_DISK_NANOS) {
+            return;
+        }
         long estimate = quartileNanos;
         long step = estimate >> STEP_BITS;
         // The steps cancel out when three of four samples are above the estimate.

@@ -93,6 +93,11 @@ public final class ElasticPool<T> implements AutoCloseable {
         }
     }
 
+    /** The number of tasks that are running or queued. */
+    public synchronized int load() {
+        return running() + queue.size();
+    }
+
     /** The number of tasks that wait for a thread. */
     public synchronized int waiting() {
         return running() < limit ? 0 : queue.size();

@@ -12,14 +12,14 @@ class DiskReadsTest {
     @Test
     void concurrencyFollowsTheLatencyAndIgnoresOutliers() {
         for (int i = 0; i < 1000; i++) {
-            reads.record(10_000_000);
+            reads.sample(10_000_000);
         }
         assertEquals(DiskReads.MAX_CONCURRENCY, reads.concurrency());
 
         DiskReads fast = new DiskReads();
         for (int i = 0; i < 1000; i++) {
-            reads.record(i % 2 == 0 ? 10_000_000 : 50_000);
-            fast.record(50_000);
+            reads.sample(i % 2 == 0 ? 10_000_000 : 50_000);
+            fast.sample(50_000);
         }
         assertEquals(fast.concurrency(), reads.concurrency(), fast.concurrency() / 4.0);
     }

@@ -43,7 +43,7 @@ public final class RocksTuning implements AutoCloseable {
     private static final int WRITE_BUFFERS = 4;
     private static final double BLOOM_BITS = 10;
     private static final int LEVELS = 7;
-    private static final int INDEX_RESTART_INTERVAL = 16;
+    private static final int INDEX_RESTART_INTERVAL = 4;
 
     /** The divisor of a configured block size above the default that gives the block size of VALUES. */
     private static final int VALUE_BLOCKS = 4;

@@ -124,18 +124,21 @@ final class PooledRun implements Recipient {
     /**
      * Runs requests until one needs something that no thread should wait for; that request is rolled back.
      *
+     * @param isDiskBusy whether other connections keep enough reads in flight
      * @return what the request needs: the end of another batch (after which this method is called again), the end of a
      *     pause, more heap, or its event loop; null if all requests have run
      */
     @Nullable
-    Need run(Worker worker) {
+    Need run(Worker worker, boolean isDiskBusy) {
         CommandBatch batch = worker.batch();
         worker.answersOnly(this);
         try {
             batch.wants().grantHeap(answered == 0 ? heapBytes : 0);
             if (!hasStarted) {
                 hasStarted = true;
-                prefetchAll(worker);
+                if (requests.size() == 1 || !isDiskBusy) {
+                    prefetchAll(worker);
+                }
                 if (mayReturn && prefetches == 1) {
                     return Completion.PREFETCHED;
                 }

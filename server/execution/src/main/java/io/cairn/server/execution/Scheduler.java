@@ -115,7 +115,7 @@ public final class Scheduler implements AutoCloseable {
         Need missing = null;
         try {
 
-            missing = run.run(worker);
+            missing = run.run(worker, pool.isDiskBusy());
             if (missing instanceof BlockingBatch blockingBatch) {
                 park(() -> blockingBatch.isOver() || busy.test(blockingBatch.owner()), () -> schedule(run));
                 return;
