@@ -100,7 +100,9 @@ record Dataset(List<Group> groups) {
                     if (type == ValueType.HASH) {
                         sink.pair(elements.at(element), value.next(random));
                     } else {
-                        sink.scored(elements.at(element), random.nextInt(MAX_SCORE));
+                        // In the order of their scores, as in real snapshots. Otherwise the set would get no rank
+                        // index.
+                        sink.scored(elements.scattered(element), (double) element * MAX_SCORE / elements.count());
                     }
                 }
                 sink.end();
