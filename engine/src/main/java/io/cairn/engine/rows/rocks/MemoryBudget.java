@@ -35,6 +35,9 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
     private static final long MAX_WRITE_BUFFER_BYTES = 160 * MIB;
     private static final int HEAP_PERCENT = 30;
 
+    /** What a container keeps at least for the page cache, and for bursts before the row cache has yielded. */
+    private static final long MIN_SPARE_BYTES = 96 * MIB;
+
     /** Up to this size, the block cache takes half of the pool. It holds the filters and indexes of 60 million keys. */
     private static final long SMALL_BLOCK_CACHE_BYTES = 112 * MIB;
 
@@ -85,7 +88,8 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
     /** A container has no other processes to leave memory to, and direct reads make no use of the page cache. */
     private static long defaultBytes(MachineMemory machine, long heapBytes) {
         long bytes = Math.min(defaultBytes(machine.limitBytes()), PROCESS_BYTES + heapBytes / HEAP_PERCENT * 100);
-        return machine.limitBytes() < machine.totalBytes() ? bytes + bytes / 6 : bytes;
+        long unused = machine.limitBytes() - Math.max(MIN_SPARE_BYTES, machine.limitBytes() / 8) - bytes;
+        return machine.limitBytes() < machine.totalBytes() ? bytes + Math.max(0, Math.min(bytes / 4, unused)) : bytes;
     }
 
     /** Returns the budget with memtables of a configured size. The pool gets or loses the difference. */

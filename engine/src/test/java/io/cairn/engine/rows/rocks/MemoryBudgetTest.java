@@ -34,6 +34,14 @@ class MemoryBudgetTest {
         MemoryBudget container = MemoryBudget.of(0, new MachineMemory(8192 * MIB, 1024 * MIB), heap);
         assertEquals(896, Math.round((double) container.bytes() / MIB));
         assertEquals(516, Math.round((double) container.poolBytes() / MIB));
+
+        // The parallel collector reports its heap without one survivor space.
+        MemoryBudget reported = MemoryBudget.of(0, new MachineMemory(8192 * MIB, 1024 * MIB), heap / 9 * 8);
+        assertTrue(reported.poolBytes() >= container.poolBytes(), reported.toString());
+        MachineMemory small = new MachineMemory(8192 * MIB, 512 * MIB);
+        assertEquals(
+                416 * MIB,
+                MemoryBudget.of(0, small, MemoryBudget.heapLimit(384 * MIB)).bytes());
     }
 
     @Test
