@@ -51,7 +51,7 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
         return of(configured, MachineMemory.read(), Runtime.getRuntime().maxMemory());
     }
 
-    /** The default budget for an amount of available memory. In a container, the pool gets half of the rest too. */
+    /** The default budget for an amount of available memory. In a container, the pool gets part of the rest too. */
     public static long defaultBytes(long availableBytes) {
         return availableBytes / 4 * 3;
     }

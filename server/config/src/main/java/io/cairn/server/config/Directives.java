@@ -385,7 +385,7 @@ public final class Directives {
             .directive(Kind.MEMORY, "memory-budget", "0")
             .fixed()
             .doc(
-                    "Memory for the whole process, including heap, caches and buffers; 0 for 3/4 of the memory of the machine, or 7/8 of that of a container.");
+                    "Memory for the whole process, including heap, caches and buffers; 0 for 3/4 of the memory of the machine, or up to 7/8 of that of a container.");
     public static final Directive MAXMEMORY = MEMORY_AND_KEYS
             .directive(Kind.MEMORY, "maxmemory", "0")
             .doc(

@@ -104,7 +104,7 @@ final class WorkerPool implements AutoCloseable {
         return Objects.requireNonNull(pools.get(lane), "every lane has a pool");
     }
 
-    /** Whether so many connections are reading from disk that their pipelines need no parallel reads of their own. */
+    /** Whether enough connections are reading from disk that their pipelines need no parallel reads of their own. */
     boolean isDiskBusy() {
         return pool(Lane.DISK).load() > Math.max(size(Lane.DISK) / 2, 1);
     }
