@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -18,34 +17,30 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  *
- * @param verdict the result
+ * @param step the step that the candidate has reached
  * @param membership the newest membership, or null if no node has one
  * @param mostAdvanced the node that the candidate must catch up with; the candidate itself if none is ahead
- * @param missing while the verdict is {@code WAITING}, the members that have not been heard
+ * @param missing in the step {@code FENCE}, the members that have not been heard
  * @param isBestEffort whether too few members are known to have their tails, so that committed writes may be lost
  */
 public record Election(
-        Verdict verdict,
-        @Nullable Membership membership,
-        Report mostAdvanced,
-        Set<String> missing,
-        boolean isBestEffort) {
-    /** The result of an election. */
-    public enum Verdict {
-        /** Too few members have been heard. */
-        WAITING,
+        Step step, @Nullable Membership membership, Report mostAdvanced, Set<String> missing, boolean isBestEffort) {
+    /** The steps of a {@link Candidacy}. */
+    public enum Step {
+        /** The candidate has no epoch yet. */
+        SURVEY,
+        /** Too few members are fenced. */
+        FENCE,
         /** Another node is ahead of the candidate. */
-        BEHIND,
-        /** The candidate may become the primary. */
-        WON
+        FETCH,
+        /** The candidate has every committed write. */
+        LEAD
     }
 
-    /** Applies the rule to the candidate's own report and those of other nodes. Other groups are ignored. */
-    public static Election of(Epoch epoch, Report own, Collection<Report> others) {
+    /** Applies the rule to the candidate's own report and those of other nodes in its group. */
+    static Election of(Epoch epoch, Report own, Collection<Report> others) {
         List<Report> reports = new ArrayList<>(List.of(own));
-        others.stream()
-                .filter(other -> other.group() == null || Objects.equals(other.group(), own.group()))
-                .forEach(reports::add);
+        reports.addAll(others);
         Membership newest = null;
         Set<String> heard = new HashSet<>();
         Set<String> intact = new HashSet<>();
@@ -60,7 +55,7 @@ public record Election(
             }
         }
         if (newest == null) {
-            return new Election(Verdict.WAITING, null, own, Set.of(), false);
+            return new Election(Step.FENCE, null, own, Set.of(), false);
         }
         Set<String> missing = new TreeSet<>();
         boolean isBestEffort = false;
@@ -74,9 +69,9 @@ public record Election(
         for (Report report : reports) {
             best = (isBestEffort || !report.mayHaveLostTail()) && report.isAheadOf(best) ? report : best;
         }
-        if (!missing.isEmpty()) {
-            return new Election(Verdict.WAITING, newest, best, missing, false);
+        if (!missing.isEmpty() || epoch.isAfter(own.fence())) {
+            return new Election(Step.FENCE, newest, best, missing, false);
         }
-        return new Election(best.isAheadOf(own) ? Verdict.BEHIND : Verdict.WON, newest, best, missing, isBestEffort);
+        return new Election(best.isAheadOf(own) ? Step.FETCH : Step.LEAD, newest, best, missing, isBestEffort);
     }
 }

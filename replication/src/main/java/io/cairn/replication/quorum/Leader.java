@@ -1,7 +1,6 @@
 package io.cairn.replication.quorum;
 
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,7 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The protocol on a node in the primary role. It wins an epoch, decides on the membership and commits offsets.
+ * The protocol on a node in the primary role. It wins an epoch through a {@link Candidacy}, decides on the
+ * membership and commits offsets.
  *
  * <pre>
  *   from      event                                                  to
@@ -117,7 +117,7 @@ public final class Leader {
     private int acks; // the higher of the two
     private boolean isForced;
     private long donorDeadlineMillis;
-    private @Nullable Candidacy candidacy;
+    private @Nullable HandshakeReports contacts; // while this node is a candidate
     private @Nullable Membership membership; // while leading with N > 0
     private Set<String> missing = Set.of();
     private Epoch outbidBy = Epoch.NONE;
@@ -183,7 +183,7 @@ public final class Leader {
     public synchronized void require(int replicas) {
         boolean lowers = replicas < configuredAcks;
         configuredAcks = replicas;
-        if (lowers && (candidacy != null || replicas == 0 && !outbidders.isEmpty())) {
+        if (lowers && (contacts != null || replicas == 0 && !outbidders.isEmpty())) {
             override();
         } else {
             inherit(lowers ? 0 : inheritedAcks);
@@ -198,7 +198,7 @@ public final class Leader {
      * @return false if this node is not a primary that is waiting for other nodes
      */
     public synchronized boolean force() {
-        if (phase == Phase.STOPPED || status.isAvailable() && candidacy == null && membership != null || acks == 0) {
+        if (phase == Phase.STOPPED || status.isAvailable() && contacts == null && membership != null || acks == 0) {
             return false;
         }
         override();
@@ -207,17 +207,16 @@ public final class Leader {
     }
 
     private void override() {
-        if (candidacy == null && membership != null) {
-            List<Report> known = new ArrayList<>(outbidders.values());
-            stand(outbidBy.max(voter.state().fence()).next(voter.node().id()), known);
+        if (contacts == null && membership != null) {
+            stand(outbidders.values());
         }
-        if (candidacy == null) {
+        if (contacts == null) {
             hasCompleteWal = true; // it is in no group, and founds one
         } else {
             isForced = true;
             donorDeadlineMillis = host.millis() + DONOR_MILLIS;
         }
-        inherit(candidacy == null ? 0 : Math.max(1, acks)); // clients wait until the writes have been fetched
+        inherit(contacts == null ? 0 : Math.max(1, acks)); // clients wait until the writes have been fetched
     }
 
     /** Applies the stored N of a primary before it starts, so that background work does not write meanwhile. */
@@ -263,7 +262,7 @@ public final class Leader {
             resume(own);
             warnOfLowerAcks();
         } else {
-            stand(own.fence().next(own.node()), List.of());
+            stand(List.of());
         }
         step();
     }
@@ -272,7 +271,7 @@ public final class Leader {
     public synchronized void start(Epoch epoch, Collection<Report> reports) {
         if (voter.report().isSynchronous()) {
             inherit();
-            stand(epoch, reports);
+            stand(reports).candidacy().resume(epoch);
             step();
         } else {
             start();
@@ -282,7 +281,7 @@ public final class Leader {
     /** Called when the node is promoted as by {@link #force}, with the reports of the members that are reachable. */
     public synchronized void startByForce(Collection<Report> reports) {
         if (voter.report().isSynchronous()) {
-            stand(voter.state().fence().next(voter.node().id()), reports);
+            stand(reports);
         } else {
             start();
         }
@@ -324,8 +323,8 @@ public final class Leader {
             if (phase == Phase.LEADING && other.isSynchronous()) {
                 examine(greeting);
             }
-            if (candidacy != null) {
-                candidacy.add(other, greeting.run(), address);
+            if (contacts != null) {
+                contacts.add(other, greeting.run(), address);
             }
             step();
         }
@@ -343,10 +342,7 @@ public final class Leader {
                 LOG.warn(
                         "this primary is in no group and recovers the data of its replica's group replica={}",
                         other.node());
-                enter(
-                        Phase.ELECTING,
-                        new Candidacy(
-                                voter, group, other.fence().next(voter.node().id())));
+                enter(Phase.ELECTING, new HandshakeReports(voter, group));
             }
         } else if (group.equals(voter.state().group())) {
             boolean isFirst = unconfirmedStart >= 0 && greeted.add(other.node());
@@ -360,7 +356,7 @@ public final class Leader {
                         other.node(),
                         other.offset());
                 voter.loseTail(unconfirmedStart < 0 ? voter.node().offset() : unconfirmedStart);
-                stand(now.epoch().next(voter.node().id()), List.of());
+                stand(List.of());
             } else {
                 noteFence(other, now);
             }
@@ -431,7 +427,7 @@ public final class Leader {
      * @param copied the donor's report if the WAL is now a copy of its WAL, or null if the transfer failed
      */
     public synchronized void fetched(String donor, @Nullable Report copied) {
-        if (phase != Phase.FETCHING || candidacy == null) {
+        if (phase != Phase.FETCHING || contacts == null) {
             return;
         }
         phase = Phase.ELECTING;
@@ -440,26 +436,26 @@ public final class Leader {
                     "cannot fetch from the most advanced replica, retrying; check masterauth and its address, or stop it"
                             + " to give up its writes replica={}",
                     donor);
-            candidacy.unreachable(donor);
+            contacts.unreachable(donor);
             donorDeadlineMillis = host.millis() + DONOR_MILLIS;
         } else {
-            candidacy.remove(donor);
+            contacts.remove(donor);
         }
         if (copied != null) {
             voter.copied(copied);
-            candidacy.add(copied, "", null);
+            contacts.add(copied, "", null);
         }
         step();
     }
 
     // ---- transitions
 
-    private void enter(Phase next, @Nullable Candidacy running) {
+    private void enter(Phase next, @Nullable HandshakeReports running) {
         if (phase == Phase.LEADING && next == Phase.ELECTING) {
             host.disconnectReplicas("this primary needs a new epoch");
         }
         phase = next;
-        candidacy = running;
+        contacts = running;
         membership = null;
         announcement = null;
         hasCompleteWal = false;
@@ -473,11 +469,13 @@ public final class Leader {
         reconfiguration.reset();
     }
 
-    private void stand(Epoch epoch, Collection<Report> reports) {
-        Candidacy next =
-                new Candidacy(voter, Objects.requireNonNull(voter.state().group()), epoch);
-        next.addAll(reports);
+    private HandshakeReports stand(Collection<Report> reports) {
+        HandshakeReports next =
+                new HandshakeReports(voter, Objects.requireNonNull(voter.state().group()));
+        reports.forEach(report -> next.add(report, "", null));
+        next.candidacy().outbid(outbidBy);
         enter(Phase.ELECTING, next);
+        return next;
     }
 
     private void resume(Report own) {
@@ -504,8 +502,8 @@ public final class Leader {
 
     private void step() {
         try {
-            if (phase == Phase.ELECTING && candidacy != null) {
-                elect(candidacy);
+            if (phase == Phase.ELECTING && contacts != null) {
+                elect(contacts);
             }
             if (phase == Phase.LEADING) {
                 dropCopies();
@@ -522,39 +520,40 @@ public final class Leader {
         commit();
     }
 
-    private void elect(Candidacy running) {
-        Election election = running.evaluate();
+    private void elect(HandshakeReports running) {
+        Election election = running.candidacy().advance();
+        Epoch epoch = Objects.requireNonNull(running.candidacy().epoch());
         if (isForced) {
-            electByForce(running);
+            electByForce(running, epoch);
             return;
         }
         Membership newest = election.membership();
-        hasCompleteWal =
-                election.verdict() == Election.Verdict.WON && (!election.isBestEffort() || running.hasHeardAnother());
-        if (election.verdict() == Election.Verdict.BEHIND) {
+        boolean hasFencedAnother = running.candidacy().hasFencedAnother();
+        hasCompleteWal = election.step() == Election.Step.LEAD && (!election.isBestEffort() || hasFencedAnother);
+        if (election.step() == Election.Step.FETCH) {
             fetch(running, election.mostAdvanced());
-        } else if (hasCompleteWal && newest != null && running.hasHeardAnother()) {
+        } else if (hasCompleteWal && newest != null && hasFencedAnother) {
             if (election.isBestEffort()) {
                 LOG.warn(
                         "too few members are known to have their whole WAL, continuing with the most advanced one;"
                                 + " acknowledged writes may be lost membership={}",
                         newest);
             }
-            win(running, newest.in(running.epoch()));
+            win(running, newest.in(epoch));
         } else {
             Set<String> awaited = hasCompleteWal && newest != null ? absent(newest, Set.of()) : election.missing();
             if (!awaited.equals(missing)) {
                 LOG.warn(
                         "this primary accepts no writes until it hears from more members; if they are gone for good, run"
                                 + " QUORUM FORCE epoch={} missing={}",
-                        running.epoch(),
+                        epoch,
                         awaited);
             }
             missing = awaited;
         }
     }
 
-    private void electByForce(Candidacy running) {
+    private void electByForce(HandshakeReports running, Epoch epoch) {
         boolean mayWait = host.millis() < donorDeadlineMillis;
         Report donor = running.ahead(report -> mayWait || running.addressOf(report) != null);
         if (donor != null) {
@@ -566,10 +565,10 @@ public final class Leader {
         }
         LOG.warn(
                 "becoming the primary without an election; writes that only absent members have are lost epoch={} acks={} membership={}",
-                running.epoch(),
+                epoch,
                 configuredAcks,
                 voter.state().membership());
-        win(running, new Membership(running.epoch(), 1, alone(), null));
+        win(running, new Membership(epoch, 1, alone(), null));
         inherit(phase == Phase.LEADING ? 0 : inheritedAcks);
     }
 
@@ -577,7 +576,7 @@ public final class Leader {
         return new Quorum(configuredAcks, Set.of(voter.node().id()));
     }
 
-    private void fetch(Candidacy running, Report donor) {
+    private void fetch(HandshakeReports running, Report donor) {
         Address address = running.addressOf(donor);
         missing = Set.of(donor.node());
         if (address != null) {
@@ -595,7 +594,7 @@ public final class Leader {
         }
     }
 
-    private void win(Candidacy running, Membership first) {
+    private void win(HandshakeReports running, Membership first) {
         if (voter.lead(running.group(), first)) {
             enter(Phase.LEADING, null);
             resume(voter.report());
@@ -626,8 +625,7 @@ public final class Leader {
         if (acks == 0) {
             change(new Membership(now.epoch(), now.version() + 1, alone(), null));
         } else if (mustStandAgain(now)) {
-            stand(outbidBy.next(voter.node().id()), List.of());
-            elect(Objects.requireNonNull(candidacy));
+            elect(stand(List.of()));
         } else {
             Membership next = reconfiguration.next(now, acks, present(), host.absenceMillis(), host.millis());
             if (!next.equals(now)) {

@@ -3,7 +3,7 @@ package io.cairn.replication.quorum;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.replication.quorum.Election.Verdict;
+import io.cairn.replication.quorum.Election.Step;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -26,21 +26,21 @@ class ElectionTest {
         Report own = node("b", THREE, 10, false);
         assertEquals(Set.of("a", "c"), elect(own).missing());
         assertEquals(Set.of("a"), elect(own, node("c", THREE, 10, true)).missing());
-        assertEquals(Verdict.WAITING, elect(own, node("d", THREE, 10, false)).verdict());
+        assertEquals(Step.FENCE, elect(own, node("d", THREE, 10, false)).step());
         assertEquals(
-                Verdict.WAITING,
-                elect(own, Report.parse("c g 3:a " + THREE + " 10 0 eligible")).verdict());
-        assertEquals(Verdict.WON, elect(own, node("c", THREE, 10, false)).verdict());
+                Step.FENCE,
+                elect(own, Report.parse("c g 3:a " + THREE + " 10 0 eligible")).step());
+        assertEquals(Step.LEAD, elect(own, node("c", THREE, 10, false)).step());
     }
 
     @Test
     void comparesTheEpochBeforeTheOffset() {
         Report own = node("b", THREE, 10, false);
-        assertEquals(Verdict.BEHIND, elect(own, node("c", THREE, 11, false)).verdict());
+        assertEquals(Step.FETCH, elect(own, node("c", THREE, 11, false)).step());
         assertEquals(
-                Verdict.WON, elect(own, node("c", "2:c/0/1:a,b,c", 999, false)).verdict());
+                Step.LEAD, elect(own, node("c", "2:c/0/1:a,b,c", 999, false)).step());
         assertEquals(
-                Verdict.BEHIND, elect(own, node("c", "4:c/2/1:a,b,c", 9, false)).verdict());
+                Step.FETCH, elect(own, node("c", "4:c/2/1:a,b,c", 9, false)).step());
     }
 
     @Test
@@ -53,7 +53,7 @@ class ElectionTest {
     void choosesTheMostAdvancedNodeAfterAPowerLossOfAll() {
         Report c = node("c", THREE, 12, true);
         Election election = elect(node("b", THREE, 10, true), node("a", THREE, 11, true), c);
-        assertEquals(Verdict.BEHIND, election.verdict());
+        assertEquals(Step.FETCH, election.step());
         assertEquals(c, election.mostAdvanced());
         assertTrue(election.isBestEffort());
     }

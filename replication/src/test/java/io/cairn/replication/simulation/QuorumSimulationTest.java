@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.cairn.replication.quorum.Candidacy;
 import io.cairn.replication.quorum.Election;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Epoch;
@@ -253,15 +254,35 @@ class QuorumSimulationTest {
         if (node.source == null || !group.isCluster) {
             return;
         }
-        Epoch epoch = node.voter.state().fence().next(node.id());
-        Report own = node.voter.fence(epoch);
-        List<Report> reports = new ArrayList<>();
-        for (ModelNode other : group.nodes) {
-            if (other != node && group.reaches(node, other)) {
-                reports.add(other.voter.fence(epoch));
+        Candidacy candidacy = new Candidacy(new Candidacy.Transport() {
+            private final List<Report> replies = new ArrayList<>();
+
+            @Override
+            public Report own() {
+                return node.voter.report();
             }
-        }
-        boolean hasWon = Election.of(epoch, own, reports).verdict() == Election.Verdict.WON;
+
+            @Override
+            public List<Report> reports() {
+                return replies;
+            }
+
+            @Override
+            public boolean fence(Epoch epoch) {
+                node.voter.fence(epoch);
+                replies.clear();
+                for (ModelNode other : group.nodes) {
+                    if (other != node && group.reaches(node, other)) {
+                        replies.add(other.voter.fence(epoch));
+                    }
+                }
+                return true;
+            }
+        });
+        candidacy.advance(); // the replies to the fence count in the next call
+        boolean hasWon = candidacy.advance().step() == Election.Step.LEAD;
+        Epoch epoch = candidacy.epoch();
+        List<Report> reports = candidacy.reports();
         run(random.nextInt(random.nextBoolean() ? 20 : 2000));
         if (hasWon && random.nextInt(4) > 0) {
             node.promote(() -> node.leader.start(epoch, reports));

@@ -1,10 +1,9 @@
 package io.cairn.server.cluster.node;
 
+import io.cairn.replication.quorum.Candidacy;
 import io.cairn.replication.quorum.Election;
-import io.cairn.replication.quorum.Election.Verdict;
-import io.cairn.replication.quorum.Eligibility;
+import io.cairn.replication.quorum.Election.Step;
 import io.cairn.replication.quorum.Epoch;
-import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.bus.BusMessage;
 import java.util.Collection;
@@ -19,16 +18,13 @@ import org.slf4j.LoggerFactory;
  * Keeps a replica from requesting votes until it is known to have every acknowledged write of a shard that replicates
  * synchronously. {@code docs/failover-protocol.md} explains the rules.
  *
- * <p>The replica first applies the election rule to the reports that it has anyway, and fences the shard only if it
- * would win. It then applies the rule again, to the reports of the fenced nodes.
+ * <p>It runs the replica's {@link Candidacy} over {@link ShardReports}, and holds it back while the owner of a migrating
+ * slot is unknown.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}</i>, except for {@link #awaited}.
  */
 final class ElectionGuard {
     private static final Logger LOG = LoggerFactory.getLogger(ElectionGuard.class);
-
-    /** How long a replica lets the candidate that has fenced it proceed alone. */
-    private static final long YIELD_MILLIS = 1_000;
 
     private final Members members;
     private final NodePorts ports;
@@ -36,7 +32,6 @@ final class ElectionGuard {
     private final ShardReports shard;
     private volatile List<String> awaited = List.of();
     private String logged = "";
-    private long retryMillis;
 
     ElectionGuard(Members members, NodePorts ports, Messenger messenger, ShardReports shard) {
         this.members = members;
@@ -65,7 +60,6 @@ final class ElectionGuard {
     /** Ends the candidacy. */
     void end() {
         shard.withdraw();
-        retryMillis = 0;
         awaited = List.of();
         logged = "";
     }
@@ -73,64 +67,26 @@ final class ElectionGuard {
     /** Advances the candidacy. Returns the grounds for a promotion once this replica may request votes, else null. */
     @Nullable
     Promotion check(Member former) {
-        Report own = ports.report();
-        // A failed primary that is ahead cannot be replaced by anything better than its replicas.
-        List<Report> others = shard.recent().stream()
-                .filter(other -> Objects.equals(other.group(), own.group()))
-                .filter(other -> !other.node().equals(former.id()) || !other.isAheadOf(own))
-                .toList();
-        if (isBlocked(Election.of(Epoch.NONE, own, others), own, others, former)
-                || awaitsTargets()
-                || awaitsSources(former)) {
-            shard.withdraw();
+        Candidacy candidacy = shard.stateMachine();
+        Candidacy.Objection objection = candidacy.survey();
+        if (objection != null) {
+            block(objection.reason(), objection.nodes().isEmpty() ? List.of(former.id()) : objection.nodes());
+        }
+        if (objection != null || awaitsTargets() || awaitsSources(former)) {
+            candidacy.withdraw();
             return null;
         }
-        Epoch epoch = shard.candidacy();
-        if (epoch == null) {
-            // Each fence interrupts a primary that is still working, so a candidate does not repeat it at once.
-            if (ports.nowMillis() >= Math.max(retryMillis, shard.fencedMillis() + YIELD_MILLIS)) {
-                retryMillis =
-                        ports.nowMillis() + YIELD_MILLIS + ports.settings().timeoutMillis();
-                Epoch latest = others.stream().map(Report::fence).reduce(own.fence(), Epoch::max);
-                shard.stand(latest.next(own.node()));
-            }
+        Election election = candidacy.advance();
+        awaited = List.copyOf(election.missing());
+        Epoch epoch = candidacy.epoch();
+        if (epoch == null || election.step() == Step.FENCE) {
             return null;
         }
-        Election election = Election.of(epoch, own, others);
-        if (election.verdict() == Verdict.WAITING || epoch.isAfter(own.fence())) {
-            awaited = List.copyOf(election.missing());
-            if (own.fence().isAfter(epoch)) {
-                shard.withdraw(); // This node has been outbid, so its fence no longer spreads.
-            }
-            return null;
-        }
-        awaited = List.of();
         logged = "";
-        return election.verdict() == Verdict.WON ? new Promotion.Elected(epoch, others) : Promotion.Unelected.PLAIN;
-    }
-
-    private boolean isBlocked(Election survey, Report own, List<Report> others, Member former) {
-        if (survey.membership() == null) {
-            return block("this replica has never caught up with its primary", List.of(former.id()));
-        }
-        if (survey.verdict() == Verdict.WAITING) {
-            return block("other nodes may have acknowledged writes that this replica lacks", survey.missing());
-        }
-        // If the nodes that are ahead cannot stand, this one does, and fetches their writes after its promotion.
-        List<String> better = others.stream()
-                .filter(other -> other.eligibility() == Eligibility.ELIGIBLE && other.isAheadOf(own))
-                .filter(other -> !other.mayHaveLostTail() || survey.isBestEffort())
-                .map(Report::node)
-                .toList();
-        if (!better.isEmpty()) {
-            return block("another replica is ahead", better);
-        }
-        if (own.eligibility() != Eligibility.ELIGIBLE) {
-            return block("this replica cannot be promoted: " + own.eligibility().code(), List.of(former.id()));
-        }
-        return own.mayHaveLostTail()
-                && !survey.isBestEffort()
-                && block("this replica may have lost the end of its WAL", List.of(former.id()));
+        // Only a primary can fetch, and it does not wait for a node that was ahead but has failed since.
+        return election.step() == Step.LEAD
+                ? new Promotion.Elected(epoch, candidacy.reports())
+                : Promotion.Unelected.PLAIN;
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.node;
 
+import io.cairn.replication.quorum.Candidacy;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Membership;
@@ -15,33 +16,35 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exchanges {@link ShardState} messages within a shard that replicates synchronously. They carry the reports that an
- * election needs, a candidate's fence, and the primary's open slots.
+ * Exchanges {@link ShardState} messages within a shard that replicates synchronously. They are the transport of a
+ * replica's {@link Candidacy}, and also carry the primary's open slots.
  *
  * <p>A node sends them only to the members of its quorum and to nodes that have sent one, so Redis, Valkey and earlier
  * Cairn releases never receive any.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}</i>, except for {@link #areOpenSlotsReplicated}.
  */
-final class ShardReports {
+final class ShardReports implements Candidacy.Transport {
     /** A node sends its state every second, and is considered absent after this time. */
     private static final long FRESH_MILLIS = 2_500;
+
+    /** How long a replica lets the candidate that has fenced it proceed alone. */
+    private static final long YIELD_MILLIS = 1_000;
 
     private final Members members;
     private final NodePorts ports;
     private final Messenger messenger;
     private final SlotClaims claims;
     private final Role role;
+    private final Candidacy candidacy = new Candidacy(this);
     private final List<Runnable> waiting = new ArrayList<>();
     private OpenSlots confirmed = OpenSlots.NONE;
     private OpenSlots sent = OpenSlots.NONE;
     private volatile boolean areOpenSlotsReplicated;
     private long openSlotsMillis;
     private long fencedMillis;
+    private long retryMillis;
     private boolean isFencing;
-
-    /** The epoch that this node stands for, or null. */
-    private @Nullable Epoch candidacy;
 
     ShardReports(Members members, NodePorts ports, Messenger messenger, SlotClaims claims, Role role) {
         this.role = role;
@@ -54,6 +57,21 @@ final class ShardReports {
     }
 
     // ---- reports
+
+    @Override
+    public Report own() {
+        return ports.report();
+    }
+
+    /** Leaves out a failed primary that is ahead, because nothing better than its replicas can replace it. */
+    @Override
+    public List<Report> reports() {
+        Member former = members.myself().primary();
+        Report own = own();
+        return recent().stream()
+                .filter(other -> former == null || !other.node().equals(former.id()) || !other.isAheadOf(own))
+                .toList();
+    }
 
     /** Returns the recent reports of the other nodes in this shard. */
     List<Report> recent() {
@@ -78,7 +96,7 @@ final class ShardReports {
     /** Sends this node's state every second, and on every tick while a failover or a slot migration depends on it. */
     void tick(boolean isSecond) {
         Member primary = members.myself().primary();
-        if (isSecond || candidacy != null || !areOpenSlotsReplicated || primary != null && primary.isFailing()) {
+        if (isSecond || candidacy() != null || !areOpenSlotsReplicated || primary != null && primary.isFailing()) {
             send();
         }
     }
@@ -99,7 +117,7 @@ final class ShardReports {
         }
         sent = members.replicated;
         if (!to.isEmpty()) {
-            messenger.shardState(announced(own), own.fence().equals(candidacy), to);
+            messenger.shardState(announced(own), own.fence().equals(candidacy()), to);
         }
     }
 
@@ -146,7 +164,7 @@ final class ShardReports {
         }
         if (state.isCandidate() && state.report().fence().isAfter(own.fence()) && !isFencing) {
             fencedMillis = ports.nowMillis();
-            fence(state.report().fence());
+            promise(state.report().fence());
         }
     }
 
@@ -164,28 +182,36 @@ final class ShardReports {
 
     // ---- fences
 
-    /** Fences this node at the epoch, and then asks the others to do the same. */
-    void stand(Epoch epoch) {
-        candidacy = epoch;
-        fence(epoch);
+    Candidacy stateMachine() {
+        return candidacy;
     }
 
     /** Returns the epoch that this node stands for, or null. */
     @Nullable
     Epoch candidacy() {
-        return candidacy;
+        return candidacy.epoch();
     }
 
+    /** Ends the candidacy, and lets the next one begin without a delay. */
     void withdraw() {
-        candidacy = null;
+        candidacy.withdraw();
+        retryMillis = 0;
     }
 
-    /** Returns when another candidate last fenced this node. */
-    long fencedMillis() {
-        return fencedMillis;
+    /** Each fence interrupts a primary that is still working, so a candidate does not repeat it at once. */
+    @Override
+    public boolean fence(Epoch epoch) {
+        if (candidacy() == null) {
+            if (ports.nowMillis() < Math.max(retryMillis, fencedMillis + YIELD_MILLIS)) {
+                return false;
+            }
+            retryMillis = ports.nowMillis() + YIELD_MILLIS + ports.settings().timeoutMillis();
+            promise(epoch);
+        }
+        return true;
     }
 
-    private void fence(Epoch epoch) {
+    private void promise(Epoch epoch) {
         isFencing = true;
         ports.fence(epoch, () -> {
             isFencing = false;
