@@ -25,13 +25,16 @@ final class ZshCompletion {
         String name = "_" + command.qualifiedName("_");
         List<String> specs = new ArrayList<>();
         Declarations.options(command).forEach(option -> specs.addAll(specs(option)));
-        Declarations.parameters(command).forEach(parameter -> specs.add(spec(parameter)));
         List<CommandSpec> subcommands = Declarations.subcommands(command);
         if (subcommands.isEmpty()) {
+            Declarations.parameters(command).forEach(parameter -> specs.add(spec(parameter)));
             return name + "() {\n    _arguments -S" + continued(specs.stream()) + "\n}\n";
         }
         specs.addAll(List.of("1: :->command", "*:: :->arguments"));
-        String described = continued(subcommands.stream().map(each -> each.name() + ":" + Declarations.summary(each)));
+        // The first word is a subcommand or a value of the command's own parameter.
+        String described = continued(Stream.concat(
+                Declarations.parameters(command).stream().flatMap(parameter -> choices(parameter).stream()),
+                subcommands.stream().map(each -> each.name() + ":" + Declarations.summary(each))));
         return name + "() {\n    local context state state_descr line\n    local -A opt_args\n"
                 + "    local -a subcommands=(" + described + "\n    )\n"
                 + "    _arguments" + continued(specs.stream()) + " && return\n"
@@ -64,10 +67,7 @@ final class ZshCompletion {
     /** The message and the action that complete a value. */
     private static String value(ArgSpec argument) {
         String label = argument.paramLabel();
-        List<String> choices = new ArrayList<>();
-        if (argument.completionCandidates() != null) {
-            argument.completionCandidates().forEach(choice -> choices.add(choice.toLowerCase(Locale.ROOT)));
-        }
+        List<String> choices = choices(argument);
         String action = " ";
         if (!choices.isEmpty()) {
             action = "(" + String.join(" ", choices) + ")";
@@ -79,6 +79,14 @@ final class ZshCompletion {
             action = "_hosts";
         }
         return ":" + escape(label) + ":" + action;
+    }
+
+    private static List<String> choices(ArgSpec argument) {
+        List<String> choices = new ArrayList<>();
+        if (argument.completionCandidates() != null) {
+            argument.completionCandidates().forEach(choice -> choices.add(choice.toLowerCase(Locale.ROOT)));
+        }
+        return choices;
     }
 
     private static String escape(String text) {

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  *
+ * @param hostname the node's {@code cluster-announce-hostname}, or an empty string
  * @param primaryId the node that a replica follows; otherwise null
  * @param openSlot a slot that SETSLOT has marked as migrating or importing, or null; a node reports only its own
  */
@@ -19,6 +20,9 @@ public record ClusterNode(
         String id,
         String host,
         int port,
+        int busPort,
+        String hostname,
+        boolean isConnected,
         List<String> flags,
         @Nullable String primaryId,
         BitSet slots,
@@ -27,6 +31,7 @@ public record ClusterNode(
     private static final int ADDRESS_AT = 1;
     private static final int FLAGS_AT = 2;
     private static final int PRIMARY_AT = 3;
+    private static final int LINK_AT = 7;
     private static final int SLOTS_AT = 8;
 
     /**
@@ -55,6 +60,7 @@ public record ClusterNode(
     private static ClusterNode of(String[] words, String askedHost) {
         String address = words[ADDRESS_AT].replaceFirst("[@,].*", "");
         int colon = address.lastIndexOf(':');
+        String[] busAndNames = words[ADDRESS_AT].replaceFirst("^[^@]*@?", "").split(",", -1);
         BitSet slots = new BitSet(SlotRanges.SLOTS);
         String open = null;
         for (String word : Arrays.asList(words).subList(Math.min(SLOTS_AT, words.length), words.length)) {
@@ -68,6 +74,9 @@ public record ClusterNode(
                 words[ID_AT],
                 colon == 0 ? askedHost : address.substring(0, colon),
                 Integer.parseInt(address.substring(colon + 1)),
+                busAndNames[0].isEmpty() ? 0 : Integer.parseInt(busAndNames[0]),
+                busAndNames.length > 1 ? busAndNames[1] : "",
+                words[LINK_AT].equals("connected"),
                 List.of(words[FLAGS_AT].split(",")),
                 words[PRIMARY_AT].equals("-") ? null : words[PRIMARY_AT],
                 slots,

@@ -2,7 +2,6 @@ package io.cairn.server.tool;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -14,8 +13,6 @@ import picocli.CommandLine.Option;
  * <p><i>Thread-safe.</i>
  */
 public final class ServerAddress {
-    private static final int MAX_PORT = 65_535;
-
     @Option(
             names = {"-h", "--host"},
             paramLabel = "HOST",
@@ -34,22 +31,8 @@ public final class ServerAddress {
             description = "Its Unix socket, instead of host and port")
     private @Nullable Path socket;
 
-    @Option(names = "--user", paramLabel = "USER", description = "The ACL user. Default: default")
-    private @Nullable String user;
-
-    @Option(
-            names = {"-a", "--pass"},
-            paramLabel = "PASSWORD",
-            description = "The password. Default: the variable REDISCLI_AUTH")
-    private @Nullable String password;
-
-    @Option(names = "--askpass", description = "Read the password from standard input")
-    private boolean asksForPassword;
-
     @Mixin
-    private TlsOptions tls = new TlsOptions();
-
-    private long timeoutMillis = Long.MAX_VALUE;
+    private Login login = new Login();
 
     /** As in redis-cli, the parts of the URI override earlier options and are overridden by later ones. */
     @Option(
@@ -60,11 +43,16 @@ public final class ServerAddress {
     void uri(ServerUri uri) {
         host = Objects.requireNonNullElse(uri.host(), host);
         port = Objects.requireNonNullElse(uri.port(), port);
-        user = uri.user() == null ? user : uri.user();
-        password = uri.password() == null ? password : uri.password();
-        if (uri.isSecure()) {
-            tls.enable();
-        }
+        login.apply(uri);
+    }
+
+    /** Selects a server without parsing options. */
+    public static ServerAddress of(String host, int port, Login login) {
+        ServerAddress server = new ServerAddress();
+        server.host = host;
+        server.port = port;
+        server.login = login;
+        return server;
     }
 
     /** The value of {@code --host}. */
@@ -79,32 +67,16 @@ public final class ServerAddress {
 
     /** Limits the wait for each reply on new connections, including the login. By default there is no limit. */
     public void timeout(long millis) {
-        timeoutMillis = millis;
+        login.timeout(millis);
     }
 
     /** Connects to the selected server. */
     public ServerSession connect() throws IOException {
-        return socket == null ? connect(host, port) : ServerSession.open(socket, login(), timeoutMillis);
+        return socket == null ? connect(host, port) : login.connect(socket);
     }
 
     /** Connects to another server with the same credentials and certificate. */
     public ServerSession connect(String otherHost, int otherPort) throws IOException {
-        if (otherPort < 1 || otherPort > MAX_PORT) {
-            throw new ToolException("invalid port " + otherPort, "give a port from 1 to " + MAX_PORT);
-        }
-        return ServerSession.open(otherHost, otherPort, tls, login(), timeoutMillis);
-    }
-
-    /** The arguments of AUTH. */
-    private synchronized List<String> login() throws IOException {
-        if (asksForPassword) {
-            password = PasswordPrompt.read();
-            asksForPassword = false;
-        }
-        String known = password == null ? System.getenv("REDISCLI_AUTH") : password;
-        if (user != null && known == null) {
-            throw new ToolException("--user needs a password", "give it with --pass, --askpass or REDISCLI_AUTH");
-        }
-        return known == null || known.isEmpty() ? List.of() : user == null ? List.of(known) : List.of(user, known);
+        return login.connect(otherHost, otherPort);
     }
 }

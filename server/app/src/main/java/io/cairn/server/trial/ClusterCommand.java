@@ -1,5 +1,6 @@
 package io.cairn.server.trial;
 
+import io.cairn.server.join.CreateCommand;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
@@ -27,8 +28,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "cluster",
         description = {
-            "Runs a local trial cluster of three primaries and three replicas.",
-            "Ctrl-C stops it. All ports accept only local connections."
+            "Runs a local trial cluster, or sets up a cluster of running servers.",
+            "The trial cluster has three primaries and three replicas, whose ports accept only local connections."
+                    + " Ctrl-C stops it."
         },
         footer = {
             "",
@@ -71,7 +73,9 @@ public final class ClusterCommand implements Callable<Integer> {
 
     /** The command. If an option is repeated, the last value counts. */
     public static CommandLine command(Console console) {
-        CommandLine line = new CommandLine(new ClusterCommand(console)).setOverwrittenOptionsAllowed(true);
+        CommandLine line = new CommandLine(new ClusterCommand(console))
+                .setOverwrittenOptionsAllowed(true)
+                .addSubcommand(new CreateCommand(console));
         if (console.tool().equals("cairn-cluster")) {
             line.getCommandSpec().exitCodeOnInvalidInput(ExitStatus.FAILURE); // as in the first release
         }

@@ -1,0 +1,238 @@
+package io.cairn.server.join;
+
+import io.cairn.server.join.Rounds.Pending;
+import io.cairn.server.tool.ClusterNode;
+import io.cairn.server.tool.Login;
+import io.cairn.server.tool.RefusedException;
+import io.cairn.server.tool.ToolException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * One round of bringing cluster nodes into their places in a {@link Layout}. No rule can discard data:
+ *
+ * <ul>
+ *   <li>Slots are assigned only while all nodes answer, none has keys, and none knows a node outside the layout.
+ *   <li>Two nodes meet only if one is new or they have a node in common, so clusters are never merged.
+ *   <li>A node with slots, or a replica of one, keeps its role. Failovers are left to the cluster.
+ *   <li>A node is forgotten only if it has no slots and another node has taken its place.
+ * </ul>
+ */
+final class ClusterJoin {
+    private final Layout layout;
+    private final Login login;
+    private final Consumer<String> changes;
+    private final Survey<NodeView> survey;
+
+    /**
+     * Surveys the nodes.
+     *
+     * @param changes receives a description of each change of a role or of the membership
+     */
+    ClusterJoin(Layout layout, Login login, Consumer<String> changes) throws IOException {
+        this.layout = layout;
+        this.login = login;
+        this.changes = changes;
+        survey = new Survey<>(layout.nodes(), node -> NodeView.of(node, login));
+        Map<String, Address> byId = new HashMap<>();
+        for (NodeView node : survey.answers()) {
+            Address same = byId.put(node.id(), node.address());
+            if (same != null) {
+                throw new ToolException(
+                        same + " and " + node.address() + " answer with the same node ID", "list each node once");
+            }
+        }
+    }
+
+    Survey<NodeView> survey() {
+        return survey;
+    }
+
+    /** Whether a node is one of those that have answered. */
+    boolean isListed(ClusterNode node) {
+        return survey.answers().stream().anyMatch(listed -> listed.id().equals(node.id()));
+    }
+
+    /** Whether the nodes are new, or in the state that an interrupted {@link #create} leaves. */
+    boolean canCreate() {
+        return survey.isComplete()
+                && survey.answers().stream()
+                        .allMatch(node -> !node.hasKeys()
+                                && node.known().stream().allMatch(this::isListed)
+                                && (!node.hasSlots()
+                                        || node.myself().slots().equals(layout.initialSlots(node.address()))))
+                && survey.answers().stream().noneMatch(NodeView::isEstablished);
+    }
+
+    /** Gives the first node of each shard its slots, and introduces these nodes. The others then {@link #join}. */
+    void create() throws IOException {
+        NodeView first = survey.of(layout.first());
+        for (int i = 0; i < layout.shards().size(); i++) {
+            NodeView primary = survey.of(layout.shards().get(i).get(0));
+            if (primary.info().number("cluster_known_nodes") == 1
+                    && primary.info().number("cluster_my_epoch") == 0) {
+                change(primary, "SET-CONFIG-EPOCH", Integer.toString(i + 1));
+            }
+            if (!primary.hasSlots()) {
+                BitSet slots = layout.initialSlots(primary.address());
+                String from = Integer.toString(slots.nextSetBit(0));
+                String to = Integer.toString(slots.length() - 1);
+                change(primary, "ADDSLOTSRANGE", from, to);
+                changes.accept("assigned slots " + from + "-" + to + " to " + primary.address());
+            }
+            if (!primary.knows(first)) {
+                meet(primary, first);
+            }
+        }
+        throw new Pending("the primaries to meet; they must reach each other's cluster bus port");
+    }
+
+    /** Moves all nodes towards their places, and returns if all of them are there. */
+    void joinAll() throws IOException {
+        Pending pending = null;
+        for (NodeView node : survey.all()) {
+            try {
+                join(node);
+            } catch (Pending e) {
+                pending = pending == null ? e : pending;
+            }
+        }
+        if (pending != null) {
+            throw pending;
+        }
+    }
+
+    /** Moves a node towards its place, and returns if it is the primary of its shard or a replica that is in sync. */
+    void join(NodeView node) throws IOException {
+        meetOthers(node);
+        if (!node.hasSlots() && !node.followsOwner()) {
+            follow(node, primaryOf(layout.shardOf(node.address())));
+        }
+        if (!node.myself().isPrimary()
+                && (!node.info().text("master_link_status").equals("up")
+                        || node.info().number("repl_may_have_lost_tail") == 1)) {
+            throw new Pending(node.address() + " to catch up with its primary; its server log has the details");
+        }
+        for (ClusterNode other : node.known()) {
+            if (isReplaced(other)) {
+                change(node, "FORGET", other.id());
+                changes.accept("removed the replaced node " + other.id());
+            }
+        }
+    }
+
+    /** Also repairs the links to nodes that have a new IP address, or have forgotten this one. */
+    private void meetOthers(NodeView node) throws IOException {
+        NodeView cluster = survey.answers().stream()
+                .filter(NodeView::isEstablished)
+                .max(Comparator.comparingInt(view -> view.known().size()))
+                .orElse(null);
+        if (cluster == null) {
+            survey.all();
+            throw new Pending("a cluster that covers all slots; it is created only if no node has keys");
+        }
+        if (!node.isNew() && !areRelated(node, cluster)) {
+            throw new ToolException(
+                    node.address() + " holds data or belongs to another cluster than " + cluster.address(),
+                    "check the addresses, or start it with an empty directory");
+        }
+        NodeView stranger = null;
+        for (NodeView other : survey.answers()) {
+            if (other.equals(node) || !areRelated(other, cluster)) {
+                continue;
+            }
+            ClusterNode entry = node.find(other.id());
+            if (entry == null || !entry.hasAddress() || !entry.isConnected() || !other.knows(node)) {
+                meet(node, other);
+                stranger = other;
+            }
+        }
+        if (stranger != null) {
+            throw new Pending(node.address() + " to reach " + stranger.address() + " on its cluster bus port "
+                    + stranger.myself().busPort());
+        }
+    }
+
+    private static boolean areRelated(NodeView one, NodeView other) {
+        return one.known().stream().anyMatch(node -> other.find(node.id()) != null);
+    }
+
+    private void meet(NodeView node, NodeView other) throws IOException {
+        Address address = other.address();
+        String ip;
+        try {
+            ip = InetAddress.getByName(address.host()).getHostAddress();
+        } catch (UnknownHostException e) {
+            throw new ToolException("cannot resolve " + address.host(), "check the address", e);
+        }
+        change(
+                node,
+                "MEET",
+                ip,
+                Integer.toString(address.port()),
+                Integer.toString(other.myself().busPort()));
+    }
+
+    /** The member with slots, or in a shard without slots the first member that is a primary. */
+    private NodeView primaryOf(List<Address> shard) throws IOException {
+        for (NodeView member : survey.answers()) {
+            if (shard.contains(member.address()) && member.hasSlots()) {
+                return member;
+            }
+        }
+        List<NodeView> members = survey.of(shard);
+        if (members.stream().anyMatch(NodeView::followsOwner)) {
+            throw new Pending("the shard of " + shard.get(0) + " to elect a primary");
+        }
+        // A new node must not take the role from a primary that has replicas.
+        return members.stream()
+                .filter(member -> member.myself().isPrimary())
+                .min(Comparator.comparing(member -> members.stream()
+                        .noneMatch(other -> member.id().equals(other.myself().primaryId()))))
+                .orElseThrow(() -> new Pending("a primary in the shard of " + shard.get(0)));
+    }
+
+    private void follow(NodeView node, NodeView primary) throws IOException {
+        if (!primary.equals(node) && !primary.id().equals(node.myself().primaryId())) {
+            change(node, "REPLICATE", primary.id());
+            changes.accept(node.address() + " is now a replica of " + primary.address());
+            throw new Pending(node.address() + " to catch up with its primary");
+        }
+    }
+
+    /** Whether a node is the former identity of one that has returned with an empty directory. */
+    private boolean isReplaced(ClusterNode node) {
+        if (isListed(node) || !node.slots().isEmpty() || node.isConnected()) {
+            return false;
+        }
+        List<Address> places = layout.nodes().stream()
+                .filter(address -> address.host().equalsIgnoreCase(node.hostname()))
+                .toList();
+        // A node loses its address when another ID answers there.
+        return places.isEmpty()
+                ? !node.hasAddress() && node.hostname().isEmpty() && survey.isComplete()
+                : places.stream().allMatch(survey::hasAnswered);
+    }
+
+    /** Runs a subcommand of CLUSTER. A generic error means that the survey is outdated, so the round is repeated. */
+    void change(NodeView node, String... subcommand) throws IOException {
+        String[] command = new String[subcommand.length + 1];
+        command[0] = "CLUSTER";
+        System.arraycopy(subcommand, 0, command, 1, subcommand.length);
+        try {
+            node.address().call(login, command);
+        } catch (RefusedException e) {
+            if (!e.error().startsWith("ERR")) {
+                throw e;
+            }
+            throw new Pending(node.address() + " to accept CLUSTER " + subcommand[0] + ": " + e.error());
+        }
+    }
+}

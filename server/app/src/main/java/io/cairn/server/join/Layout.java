@@ -1,0 +1,63 @@
+package io.cairn.server.join;
+
+import io.cairn.engine.entry.SlotRanges;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * The nodes that should exist, by shard. The first node of a shard is its primary when the shard is new; afterwards
+ * failovers decide that.
+ */
+record Layout(List<List<Address>> shards) {
+    Layout {
+        Set<Address> seen = new HashSet<>();
+        for (List<Address> shard : shards) {
+            for (Address node : shard) {
+                if (!seen.add(node)) {
+                    throw new IllegalArgumentException(node + " is listed twice");
+                }
+            }
+        }
+    }
+
+    /** Divides the nodes into shards of consecutive addresses. */
+    static Layout of(List<Address> nodes, int shards) {
+        if (shards < 1 || nodes.size() % shards != 0) {
+            throw new IllegalArgumentException(
+                    nodes.size() + " addresses cannot be divided into " + shards + " shards of equal size");
+        }
+        int size = nodes.size() / shards;
+        return new Layout(IntStream.range(0, shards)
+                .mapToObj(shard -> List.copyOf(nodes.subList(shard * size, (shard + 1) * size)))
+                .toList());
+    }
+
+    List<Address> nodes() {
+        return shards.stream().flatMap(List::stream).toList();
+    }
+
+    Address first() {
+        return shards.get(0).get(0);
+    }
+
+    List<Address> shardOf(Address node) {
+        return shards.stream().filter(shard -> shard.contains(node)).findFirst().orElseThrow();
+    }
+
+    /** The slots of a node in a new cluster. */
+    BitSet initialSlots(Address node) {
+        BitSet slots = new BitSet();
+        int index = shards.indexOf(shardOf(node));
+        if (shards.get(index).get(0).equals(node)) {
+            slots.set(firstSlot(index), firstSlot(index + 1));
+        }
+        return slots;
+    }
+
+    private int firstSlot(int shard) {
+        return (int) Math.round(shard * (double) SlotRanges.SLOTS / shards.size());
+    }
+}

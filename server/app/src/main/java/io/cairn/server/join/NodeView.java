@@ -1,0 +1,82 @@
+package io.cairn.server.join;
+
+import io.cairn.engine.entry.SlotRanges;
+import io.cairn.server.tool.ClusterNode;
+import io.cairn.server.tool.InfoFields;
+import io.cairn.server.tool.Login;
+import io.cairn.server.tool.RefusedException;
+import io.cairn.server.tool.ServerSession;
+import io.cairn.server.tool.ToolException;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a cluster node reports about itself and the others.
+ *
+ * @param known all nodes in its CLUSTER NODES, including itself
+ * @param info its CLUSTER INFO, and the sections of INFO on replication and keys
+ */
+record NodeView(Address address, ClusterNode myself, List<ClusterNode> known, InfoFields info) {
+    static NodeView of(Address address, Login login) throws IOException {
+        try (ServerSession session = login.connect(address.host(), address.port())) {
+            List<ClusterNode> known = ClusterNode.all(session.call("CLUSTER", "NODES"), address.host());
+            ClusterNode myself = known.stream()
+                    .filter(ClusterNode::isMyself)
+                    .findFirst()
+                    .orElseThrow(() -> new IOException(address + " does not list itself in CLUSTER NODES"));
+            String info = session.call("CLUSTER", "INFO") + session.call("INFO", "replication", "persistence", "keyspace");
+            InfoFields fields = InfoFields.parse(info);
+            if (fields.number("loading") == 1) {
+                throw new Rounds.Pending(address + " to load its data");
+            }
+            return new NodeView(address, myself, known, fields);
+        } catch (RefusedException e) {
+            if (e.error().contains("cluster support disabled")) {
+                throw new ToolException(address + " is not a cluster node", "start it with --cluster-enabled yes", e);
+            }
+            throw Rounds.isTransient(e) ? e : new IOException(address + ": " + e.getMessage(), e);
+        }
+    }
+
+    String id() {
+        return myself.id();
+    }
+
+    @Nullable ClusterNode find(@Nullable String id) {
+        return known.stream().filter(node -> node.id().equals(id)).findFirst().orElse(null);
+    }
+
+    boolean knows(NodeView other) {
+        return find(other.id()) != null;
+    }
+
+    boolean hasKeys() {
+        return info.values().keySet().stream().anyMatch(name -> name.matches("db[0-9]+"));
+    }
+
+    boolean hasSlots() {
+        return !myself.slots().isEmpty();
+    }
+
+    /** Whether the node has never been part of a cluster, and has no data. */
+    boolean isNew() {
+        return known.size() == 1 && !hasSlots() && !hasKeys();
+    }
+
+    /** Whether the node knows an owner for every slot, which shows that its cluster has been created. */
+    boolean isEstablished() {
+        return known.stream().mapToInt(node -> node.slots().cardinality()).sum() == SlotRanges.SLOTS;
+    }
+
+    /** Whether the node is a replica of a primary with slots, which may have failed. */
+    boolean followsOwner() {
+        ClusterNode primary = find(myself.primaryId());
+        return primary != null && !primary.slots().isEmpty();
+    }
+
+    /** Whether the node is connected to all nodes that it knows. */
+    boolean reachesAll() {
+        return known.stream().allMatch(node -> node.isConnected() && node.hasAddress());
+    }
+}

@@ -1,0 +1,83 @@
+package io.cairn.server.join;
+
+import io.cairn.server.tool.Console;
+import io.cairn.server.tool.RefusedException;
+import io.cairn.server.tool.ToolException;
+import io.cairn.wal.time.Stopwatch;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Option;
+
+/** Repeats a round until it completes or {@code --timeout} has passed, and reports what takes long. */
+final class Rounds {
+    /** How long a node has to accept a connection or to reply. */
+    static final long REPLY_MILLIS = 5_000;
+
+    private static final long FIRST_PAUSE_MILLIS = 50;
+    private static final long MAX_PAUSE_MILLIS = 1_000;
+    private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "SECONDS",
+            description = "How long to wait for the nodes; 0 for no limit. Default: 60")
+    private long timeoutSeconds = 60;
+
+    /** One attempt. It throws a {@link Pending} or another transient failure if it must be repeated. */
+    interface Round {
+        void run() throws IOException, InterruptedException;
+    }
+
+    /** A round cannot complete yet. */
+    static final class Pending extends IOException {
+        private static final long serialVersionUID = 1;
+
+        /** @param condition what the round waits for, such as "node X to answer" */
+        Pending(String condition) {
+            super("waiting for " + condition);
+        }
+    }
+
+    /** Whether a failure is expected while nodes start or restart, unlike a wrong password or a refusal. */
+    static boolean isTransient(IOException e) {
+        Throwable cause = e.getCause();
+        return e instanceof Pending
+                || e instanceof RefusedException refused && refused.error().startsWith("LOADING")
+                || cause instanceof SocketException
+                || cause instanceof SocketTimeoutException
+                || cause instanceof UnknownHostException
+                || cause instanceof EOFException;
+    }
+
+    void repeat(Console console, Round round) throws IOException, InterruptedException {
+        long startNanos = Stopwatch.nanos();
+        String reported = "";
+        for (long pause = FIRST_PAUSE_MILLIS; ; pause = Math.min(MAX_PAUSE_MILLIS, pause + FIRST_PAUSE_MILLIS)) {
+            try {
+                round.run();
+                return;
+            } catch (IOException e) {
+                if (!isTransient(e)) {
+                    throw e;
+                }
+                String reason = String.valueOf(e.getMessage());
+                long nanos = Stopwatch.nanos() - startNanos;
+                if (timeoutSeconds > 0 && nanos > TimeUnit.SECONDS.toNanos(timeoutSeconds)) {
+                    throw new ToolException(
+                            "timed out after " + timeoutSeconds + " s: " + reason,
+                            "run the same command again to continue",
+                            e);
+                }
+                if (nanos > QUIET_NANOS && !reason.equals(reported)) {
+                    console.say(reason);
+                    reported = reason;
+                }
+            }
+            Thread.sleep(pause);
+        }
+    }
+}
