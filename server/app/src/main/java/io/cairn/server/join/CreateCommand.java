@@ -112,8 +112,7 @@ public final class CreateCommand implements Callable<Integer> {
         long shards = all.stream().filter(NodeView::hasSlots).count();
         if (exists && shards != layout.shards().size()) {
             throw new ToolException(
-                    "these nodes already form a cluster, in which the number of shards is " + shards,
-                    "check --shards");
+                    "these nodes already form a cluster, in which the number of shards is " + shards, "check --shards");
         }
         for (NodeView node : all) {
             if (!exists && node.hasSlots() && !node.myself().slots().equals(layout.initialSlots(node.address()))) {
@@ -165,8 +164,8 @@ public final class CreateCommand implements Callable<Integer> {
 
     /** Returns if the node serves clients and, as a primary, could be replaced by any of its replicas. */
     private static void requireServing(NodeView node, int replicas) throws Pending {
-        boolean knowsRoles =
-                node.known().stream().noneMatch(other -> other.isPrimary() && other.slots().isEmpty());
+        boolean knowsRoles = node.known().stream()
+                .noneMatch(other -> other.isPrimary() && other.slots().isEmpty());
         if (!knowsRoles || !node.info().text("cluster_state").equals("ok")) {
             throw new Pending(node.address() + " to report a healthy cluster");
         }

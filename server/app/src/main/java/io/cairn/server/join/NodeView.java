@@ -25,7 +25,8 @@ record NodeView(Address address, ClusterNode myself, List<ClusterNode> known, In
                     .filter(ClusterNode::isMyself)
                     .findFirst()
                     .orElseThrow(() -> new IOException(address + " does not list itself in CLUSTER NODES"));
-            String info = session.call("CLUSTER", "INFO") + session.call("INFO", "replication", "persistence", "keyspace");
+            String info =
+                    session.call("CLUSTER", "INFO") + session.call("INFO", "replication", "persistence", "keyspace");
             InfoFields fields = InfoFields.parse(info);
             if (fields.number("loading") == 1) {
                 throw new Rounds.Pending(address + " to load its data");
@@ -43,7 +44,8 @@ record NodeView(Address address, ClusterNode myself, List<ClusterNode> known, In
         return myself.id();
     }
 
-    @Nullable ClusterNode find(@Nullable String id) {
+    @Nullable
+    ClusterNode find(@Nullable String id) {
         return known.stream().filter(node -> node.id().equals(id)).findFirst().orElse(null);
     }
 
