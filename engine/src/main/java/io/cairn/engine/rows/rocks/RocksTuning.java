@@ -42,6 +42,13 @@ public final class RocksTuning implements AutoCloseable {
     private static final long CHECKPOINT_CACHE_BYTES = 16 << 20;
     private static final int WRITE_BUFFERS = 4;
     private static final double BLOOM_BITS = 10;
+
+    /**
+     * A lookup checks the filter of every file in level 0, and each false positive is a disk read. These files hold few
+     * keys, so filters with a twentieth of the false positives cost little memory.
+     */
+    private static final double FLUSHED_BLOOM_BITS = 17;
+
     private static final int LEVELS = 7;
     private static final int INDEX_RESTART_INTERVAL = 4;
 
@@ -78,11 +85,24 @@ public final class RocksTuning implements AutoCloseable {
         BULK_LOAD
     }
 
+    /** Where an external SST file is expected to be ingested, and whether it is compressed. */
+    enum Placement {
+        ABOVE_OTHER_FILES,
+        BOTTOMMOST,
+        BOTTOMMOST_COMPRESSED;
+
+        static Placement bottommost(boolean isCompressed) {
+            return isCompressed ? BOTTOMMOST_COMPRESSED : BOTTOMMOST;
+        }
+    }
+
     private final RocksOptions options;
     private final Purpose purpose;
     private final Deque<AutoCloseable> owned = new ArrayDeque<>();
     private final Cache cache;
     private final Statistics statistics;
+    private final BloomFilter filter;
+    private final BloomFilter flushedFilter;
     private final @Nullable RateLimiter limiter;
     private final @Nullable RateLimiter compactionLimiter;
     private final DBOptions database;
@@ -101,6 +121,8 @@ public final class RocksTuning implements AutoCloseable {
         // Histograms are disabled because they would read the clock twice per operation.
         this.statistics = own(new Statistics(EnumSet.allOf(HistogramType.class)));
         this.statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);
+        this.filter = own(new BloomFilter(BLOOM_BITS));
+        this.flushedFilter = own(new BloomFilter(FLUSHED_BLOOM_BITS));
         long rate = options.backgroundBytesPerSecond();
         this.limiter = rate > 0 ? own(new RateLimiter(rate)) : null;
         this.compactionLimiter = rate > 0 || purpose != Purpose.LIVE
@@ -135,14 +157,13 @@ public final class RocksTuning implements AutoCloseable {
         return families;
     }
 
-    /**
-     * The options for an external SST file that will be ingested.
-     *
-     * @param isCompressed whether the file is compressed like the bottommost level, or else not at all
-     */
-    Options fileOptions(Family family, boolean isCompressed) {
+    /** The options for an external SST file that will be ingested. */
+    Options fileOptions(Family family, Placement placement) {
         Options created = new Options(database, families.get(family.ordinal()).getOptions());
-        if (!isCompressed) {
+        if (placement == Placement.ABOVE_OTHER_FILES) {
+            created.setTableFormatConfig(table(family, flushedFilter));
+        }
+        if (placement != Placement.BOTTOMMOST_COMPRESSED) {
             created.setCompressionPerLevel(List.of());
             created.setCompressionType(CompressionType.NO_COMPRESSION);
             created.setBottommostCompressionType(CompressionType.NO_COMPRESSION); // SstFileWriter prefers this one
@@ -311,7 +332,7 @@ public final class RocksTuning implements AutoCloseable {
         }
         own(created);
         created.setForceConsistencyChecks(true);
-        created.setTableFormatConfig(table(family));
+        created.setTableFormatConfig(table(family, filter));
         if (family == Family.SYSTEM) {
             // It gets two tiny files per flush, which must not stall writes while other compactions take all threads.
             created.setLevel0SlowdownWritesTrigger(doubled(created.level0SlowdownWritesTrigger()));
@@ -328,7 +349,7 @@ public final class RocksTuning implements AutoCloseable {
      * Filters and indexes are partitioned, and only their top levels are pinned. However little of them fits into the
      * cache, a lookup then reads at most three small blocks of a file.
      */
-    private BlockBasedTableConfig table(Family family) {
+    private BlockBasedTableConfig table(Family family, BloomFilter keys) {
         BlockBasedTableConfig table = new BlockBasedTableConfig()
                 .setBlockCache(cache)
                 .setBlockSize(blockBytes(family))
@@ -346,9 +367,7 @@ public final class RocksTuning implements AutoCloseable {
             table.setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash);
         }
         if (hasPointReads(family)) {
-            table.setFilterPolicy(own(new BloomFilter(BLOOM_BITS)))
-                    .setPartitionFilters(true)
-                    .setOptimizeFiltersForMemory(true);
+            table.setFilterPolicy(keys).setPartitionFilters(true).setOptimizeFiltersForMemory(true);
         }
         return table;
     }

@@ -69,7 +69,8 @@ public final class SortedFiles implements AutoCloseable {
         writer.requireSpace("write an SST file", groupBytes);
         SstFile out = file;
         if (out == null) {
-            out = new SstFile(database.tuning(), family, isCompressed, ingester.nextFile());
+            out = new SstFile(
+                    database.tuning(), family, RocksTuning.Placement.bottommost(isCompressed), ingester.nextFile());
             file = out;
         }
         for (Row row : group) {

@@ -25,11 +25,12 @@ final class SstFile implements AutoCloseable {
     private final ByteBuffer row = RocksDatabase.BUFFERS.get().directValue;
     private boolean isFinished;
 
-    SstFile(RocksTuning tuning, Family family, boolean isCompressed, Path path) throws RocksDBException, IOException {
+    SstFile(RocksTuning tuning, Family family, RocksTuning.Placement placement, Path path)
+            throws RocksDBException, IOException {
         Files.deleteIfExists(path); // RocksDB may hold a hard link to it, so it must not be overwritten
         this.path = path;
         try (EnvOptions environment = new EnvOptions(tuning.databaseOptions());
-                Options options = tuning.fileOptions(family, isCompressed)) {
+                Options options = tuning.fileOptions(family, placement)) {
             this.out = new SstFileWriter(environment, options);
         }
         try {

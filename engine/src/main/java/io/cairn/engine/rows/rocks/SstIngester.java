@@ -333,11 +333,13 @@ public final class SstIngester {
             throws RocksDBException, IOException {
         RocksTuning tuning = database.tuning();
         boolean isBottommost = isBottommost(family, rows);
-        boolean isCompressed = isBottommost
-                && (!tuning.compressesWithLz4(family) || CompressionSample.shrinks(rows, tuning.blockBytes(family)));
+        RocksTuning.Placement placement = isBottommost
+                ? RocksTuning.Placement.bottommost(
+                        !tuning.compressesWithLz4(family) || CompressionSample.shrinks(rows, tuning.blockBytes(family)))
+                : RocksTuning.Placement.ABOVE_OTHER_FILES;
         long longBytes = tuning.longRowBytes(family);
         boolean any = false;
-        try (SstFile out = new SstFile(tuning, family, isCompressed, file)) {
+        try (SstFile out = new SstFile(tuning, family, placement, file)) {
             done.pacer.begin();
             long unpaced = 0;
             for (rows.seekToFirst(); rows.valid(); rows.next(), done.next()) {

@@ -101,6 +101,28 @@ class LargerThanMemoryTest {
     }
 
     @Test
+    void theFilesOfLevel0AddFewFalsePositives() {
+        open(64 * MIB, 0);
+        for (int file = 0; file < 8; file++) {
+            RowBatch batch = store.newBatch();
+            for (int i = file; i < KEYS; i += 200) {
+                batch.putMeta(RowHash.of(1, key(2 * i)), 1, key(2 * i), value(2 * i));
+            }
+            store.write(batch);
+            store.flush();
+        }
+        long before = stat("filter_useful");
+        int lookups = 20_000;
+        for (int i = 0; i < lookups; i++) {
+            byte[] absent = key(2 * random.nextInt(KEYS) + 1);
+            assertNull(store.meta(RowHash.of(1, absent), 1, absent, ReadOptions.DISK));
+        }
+        // The last level alone has 1 % of false positives, and eight more filters of its kind would make that 9 %.
+        long falsePositives = 9L * lookups - (stat("filter_useful") - before);
+        assertTrue(falsePositives > 0 && falsePositives < lookups / 40, "false positives: " + falsePositives);
+    }
+
+    @Test
     void aMissingFileIsNoticedAlthoughFilesAreOpenedOnUse() throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             Files.delete(files.filter(file -> file.toString().endsWith(".sst"))

@@ -57,7 +57,8 @@ class CompactionPacerTest {
     private void ingest(int bytes) throws RocksDBException, IOException {
         byte[] row = new byte[1024];
         Random random = new Random(bytes);
-        try (SstFile file = new SstFile(database.tuning(), Family.ROWS, false, ingester.nextFile())) {
+        try (SstFile file = new SstFile(
+                database.tuning(), Family.ROWS, RocksTuning.Placement.ABOVE_OTHER_FILES, ingester.nextFile())) {
             for (int i = 0; i < bytes / row.length; i++) {
                 random.nextBytes(row);
                 file.put(ByteBuffer.allocate(Integer.BYTES).putInt(i).array(), row);
