@@ -93,6 +93,7 @@ final class IdleCompactor {
             Stream.of(Family.values()).map(State::new).toList();
     private final long partBytes;
     private final boolean recompresses;
+    private volatile boolean isRewriting;
     private long checkedMillis;
     private long checkedBytes = -1;
     private boolean wasIdle; // between the last two checks
@@ -155,6 +156,7 @@ final class IdleCompactor {
 
     /** Adds statistics under their INFO names, as of the last listing of the files. May be called from any thread. */
     void stats(Map<String, Long> stats) {
+        stats.merge("running_compactions", isRewriting ? 1L : 0L, Long::sum); // RocksDB does not count rewrites
         stats.put("uncompressed_bytes", sum(Sst::rawBytes));
         stats.put("compressed_bytes", sum(Sst::dataBytes));
         stats.put("pending_conversion_files", sum(file -> file.hasOldLayout() ? 1 : 0));
@@ -253,7 +255,12 @@ final class IdleCompactor {
             Rewrite next = rewrites.remove();
             // A checkpoint may keep the replaced files, so rewrites must not use up the space that writes need.
             if (spareBytes.getAsLong() >= 2 * next.bytes() + Math.min(sum(Sst::bytes), 4 * partBytes)) {
-                writer.rewrite(next.family(), next.files(), next.reason() == Rewrite.Reason.RECOMPRESSION);
+                isRewriting = true;
+                try {
+                    writer.rewrite(next.family(), next.files(), next.reason() == Rewrite.Reason.RECOMPRESSION);
+                } finally {
+                    isRewriting = false;
+                }
                 bytes += next.bytes();
                 // Runs are a second apart, so smaller files may follow each other within one.
                 nextRewriteMillis = nowMillis + bytes / BUSY_BYTES_PER_MILLI / 1000 * 1000;
