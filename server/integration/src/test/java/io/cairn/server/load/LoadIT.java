@@ -189,6 +189,11 @@ final class LoadIT {
     }
 
     @Test
+    void refusesAnInputThatIsNotARegularFile() {
+        assertRefused("/dev/null is a pipe or a device", "/dev/null");
+    }
+
+    @Test
     void saysWhatIsWrongAndWhereAndLeavesNothing() throws IOException {
         String set = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n";
         String[][] wrong = {

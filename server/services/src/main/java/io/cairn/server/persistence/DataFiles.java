@@ -63,6 +63,9 @@ public record DataFiles(Path named, List<Path> files) {
             throw new IOException("file " + path + " does not exist");
         }
         if (!Files.isDirectory(path)) {
+            if (!Files.isRegularFile(path)) {
+                throw new IOException(path + " is a pipe or a device, not a regular file: save its contents to a file");
+            }
             boolean isListing = isManifest(path) || FileKind.of(path).form() == FileKind.Form.MANIFEST;
             return isListing ? listedIn(path) : new DataFiles(path, List.of(path));
         }
