@@ -1,6 +1,7 @@
 package io.cairn.bench.scale;
 
 import io.cairn.bench.process.Program;
+import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.recovery.ReplicationPair;
 import java.io.IOException;
@@ -25,6 +26,15 @@ record Product(String name, @Nullable Path checkout, List<String> options) {
 
     /** The memory that the caches of Kvrocks are sized for if there is no limit. */
     private static final long DEFAULT_MEGABYTES = 1024;
+
+    private static final int CHECK_MILLIS = 100;
+    private static final int IDLE_MILLIS = 500;
+
+    /** Cairn begins to recompress its files after two checks, five seconds apart, have found it idle. */
+    private static final int RECOMPRESSION_DELAY_MILLIS = 12_000;
+
+    /** Recompressing less than this does not disturb a measurement. */
+    private static final long LARGE_BYTES = 64 << 20;
 
     boolean isCairn() {
         return checkout != null;
@@ -68,11 +78,13 @@ record Product(String name, @Nullable Path checkout, List<String> options) {
                 Stream.concat(Stream.of(launcher), Stream.of(arguments)).toArray());
     }
 
-    /** Waits until no flush or compaction has been running for half a second. */
-    void awaitCompactions(ServerProcess server) throws InterruptedException {
+    /** Waits until no flush or compaction has been running for a while. */
+    void awaitCompactions(ServerProcess server) throws IOException, InterruptedException {
+        boolean mayRecompress = isCairn() && Scratch.bytes(server.directory(), ".sst") >= LARGE_BYTES;
+        int checks = (mayRecompress ? RECOMPRESSION_DELAY_MILLIS : IDLE_MILLIS) / CHECK_MILLIS;
         String section = isCairn() ? "rows" : "rocksdb";
         String prefix = isCairn() ? "rows" : "num";
-        for (int idle = 0; idle < 5; Thread.sleep(100)) {
+        for (int idle = 0; idle < checks; Thread.sleep(CHECK_MILLIS)) {
             long running = ReplicationPair.number(server, section, prefix + "_running_compactions")
                     + ReplicationPair.number(server, section, prefix + "_running_flushes");
             idle = running == 0 ? idle + 1 : 0;

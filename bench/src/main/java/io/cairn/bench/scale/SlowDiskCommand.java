@@ -12,6 +12,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
+import redis.clients.jedis.Jedis;
 
 /**
  * {@code cairn-bench slow-disk}: measures access to cold data on a modelled network volume.
@@ -30,6 +31,11 @@ public final class SlowDiskCommand implements Callable<Integer> {
 
     /** Kvrocks reads on its event loops, so it needs one for each read in flight. */
     private static final String KVROCKS_WORKERS = "64";
+
+    /** At the cap, these writes add about 5 MB per second. */
+    private static final int REQUESTS_PER_WRITE = 10;
+
+    private static final int WRITTEN_BYTES = 15 << 10;
 
     private static final byte[] ONE = ascii("1");
     private static final byte[] COUNTER = ascii("counter");
@@ -54,7 +60,7 @@ public final class SlowDiskCommand implements Callable<Integer> {
                 "collections: one large hash and one large sorted set.",
                 "replica: apply rate and lag under those HINCRBYs; Cairn only.",
                 "recovery: their replay after kill -9; Cairn only.",
-                "cap: GET of small keys on the disk 'capped'.",
+                "cap: GET of small keys on the disk 'capped', also beside a scrub and compactions.",
                 "Default: ${DEFAULT-VALUE}"
             })
     private List<Part> parts = List.of();
@@ -116,11 +122,39 @@ public final class SlowDiskCommand implements Callable<Integer> {
             case COLLECTIONS -> collections(testbed, title, disk);
             case REPLICA -> testbed.runOnCairn(title, replay.dataset(), product -> replay.replica(tuned(product)));
             case RECOVERY -> testbed.runOnCairn(title, replay.dataset(), product -> replay.recovery(tuned(product)));
-            case CAP -> {
-                Dataset.Group strings = Dataset.Group.strings(keys, Value.SHORT);
-                measure(testbed, title, disk, Dataset.of(strings), List.of(new Workload("GET", strings.gets())));
-            }
+            case CAP -> cap(testbed, title, disk);
         }
+    }
+
+    /** Measures GET alone, during a scrub, and beside enough writes to cause flushes and compactions. */
+    private void cap(Testbed testbed, String title, SlowDisk disk) throws IOException, InterruptedException {
+        Dataset.Group strings = Dataset.Group.strings(keys, Value.SHORT);
+        Traffic.Generator gets = strings.gets();
+        Traffic.Generator mixed = (sequence, random) -> {
+            if (sequence % REQUESTS_PER_WRITE != 0) {
+                return gets.command(sequence, random);
+            }
+            byte[] value = new byte[WRITTEN_BYTES];
+            random.nextBytes(value);
+            return Traffic.command("SET", strings.keys().absent(random), value);
+        };
+        testbed.run(title, Dataset.of(strings), product -> {
+            try (Node node = testbed.start(tuned(product), Dataset.of(strings), testbed.megabytes(), disk)) {
+                testbed.warmUp(node, clients(), gets);
+                printShare(testbed, "GET", disk, node.measure(clients(), options.seconds, gets));
+                if (product.isCairn()) {
+                    try (Jedis client = node.server().client()) {
+                        client.sendCommand(() -> ascii("SCRUB"));
+                    }
+                    printShare(testbed, "GET during a scrub", disk, node.measure(clients(), options.seconds, gets));
+                }
+                printShare(testbed, "GET with 10 % SET", disk, node.measure(clients(), options.writeSeconds, mixed));
+            }
+        });
+    }
+
+    private static void printShare(Testbed testbed, String what, SlowDisk disk, Measurement result) {
+        testbed.print(what, "%.2f of the cap; %s", result.perSecond() / disk.iops(), result);
     }
 
     private record Workload(String name, Traffic.Generator generator) {}
@@ -162,12 +196,7 @@ public final class SlowDiskCommand implements Callable<Integer> {
             try (Node node = testbed.start(tuned(product), dataset, testbed.megabytes(), disk)) {
                 testbed.warmUp(node, clients(), workloads.get(0).generator());
                 for (Workload workload : workloads) {
-                    Measurement result = node.measure(clients(), options.seconds, workload.generator());
-                    if (disk.iops() > 0) {
-                        testbed.print(workload.name(), "%.2f of the cap; %s", result.perSecond() / disk.iops(), result);
-                    } else {
-                        testbed.print(workload.name(), result);
-                    }
+                    testbed.print(workload.name(), node.measure(clients(), options.seconds, workload.generator()));
                 }
             }
         });
