@@ -24,6 +24,7 @@ class LeaderTest {
         boolean isEmpty;
         int required;
         Report donor;
+        String shard;
 
         @Override
         public String id() {
@@ -60,7 +61,7 @@ class LeaderTest {
 
         @Override
         public String shard() {
-            return null;
+            return shard;
         }
 
         @Override
@@ -187,6 +188,18 @@ class LeaderTest {
             leader.reported(follower, adopter("b"));
         }
         assertEquals(Set.of("a", "b", "d"), membership().current().members());
+    }
+
+    /** Otherwise the node would stay bound to its group, and refuse to follow the primary of its new shard. */
+    @Test
+    void aDrainedPrimaryDoesNotRecordItsNewShardWhileItStillLeads() {
+        start(1, "g 1:a 1:a/1/1:a,b - 0 first");
+        connect("b", 100);
+        node.shard = "second";
+        leader.require(0);
+        leader.tick();
+        assertEquals(0, membership().current().acks());
+        assertEquals("first", voter.state().shard());
     }
 
     @Test
