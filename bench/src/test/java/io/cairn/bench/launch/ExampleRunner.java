@@ -44,7 +44,7 @@ final class ExampleRunner implements AutoCloseable {
             "it runs the tests or the benchmarks",
             "archive-command",
             "it would upload to remote storage",
-            "bin/cairn[- ]cluster",
+            "bin/cairn[- ]cluster(?! create)",
             "ClusterLauncherIT runs it");
 
     /** These commands are skipped, and the rest of their block is executed. */
@@ -57,7 +57,10 @@ final class ExampleRunner implements AutoCloseable {
 
     /** Any other program fails the test, so that a new example is either executed or excluded deliberately. */
     private static final Pattern PROGRAMS = Pattern.compile(
-            "(until )?((bin/)?cairn[- ](server|status|config|check|log|backup|load|rdb|rebalance)|redis-(cli|server)|cp|mv|chmod|chown|mkdir)( .*)?");
+            "(until )?((bin/)?cairn[- ](server|cluster|status|config|check|log|backup|load|rdb|rebalance)|redis-(cli|server)|cp|mv|chmod|chown|mkdir)( .*)?");
+
+    /** Kills the first server, or the one with the given port. A test waits for a condition instead of sleeping. */
+    private static final Pattern KILL = Pattern.compile("kill -9 %(?:1|\\?(\\d+))(?: && sleep \\d+)?");
 
     private static final Pattern SERVER =
             Pattern.compile("(bin/)?(cairn[- ]server|redis-server|cairn[- ]backup follow) .*");
@@ -173,8 +176,10 @@ final class ExampleRunner implements AutoCloseable {
         for (Map.Entry<String, String> placeholder : placeholders.entrySet()) {
             line = line.replace(placeholder.getKey(), placeholder.getValue());
         }
-        if (line.equals("kill -9 %1")) {
-            servers.remove(DEFAULT_PORT).kill();
+        Matcher kill = KILL.matcher(line);
+        if (kill.matches()) {
+            servers.remove(kill.group(1) == null ? DEFAULT_PORT : Integer.parseInt(kill.group(1)))
+                    .kill();
             return "";
         }
         if (line.startsWith("export ")) {

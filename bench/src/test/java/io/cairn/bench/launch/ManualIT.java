@@ -80,8 +80,25 @@ class ManualIT {
 
     @Test
     void readme() throws IOException {
+        examples.before("get trail:2", () -> awaitSuccessor(7001, 7002));
         examples.runPage("README.md");
         assertEquals("\"north ridge\"\n", examples.run("redis-cli -p 6380 get trail:1"));
+    }
+
+    /** Waits until both survivors of a shard know the same new primary, and that serves reads. */
+    private void awaitSuccessor(int one, int other) throws IOException {
+        try (RespClient first = examples.connect(one);
+                RespClient second = examples.connect(other)) {
+            Await.await(
+                    "a successor",
+                    () -> redirectsTo(first, second, examples.port(other))
+                            || redirectsTo(second, first, examples.port(one)));
+        }
+    }
+
+    private static boolean redirectsTo(RespClient replica, RespClient primary, int port) throws IOException {
+        return primary.call("EXISTS", "any") instanceof Long
+                && String.valueOf(replica.call("EXISTS", "any")).contains(":" + port);
     }
 
     @Test

@@ -285,7 +285,8 @@ public final class Voter {
 
     /** Takes a membership as its primary. Returns false if this node has been fenced at a later epoch. */
     synchronized boolean lead(String group, Membership membership) {
-        // A drained primary joins another shard before it stops leading, and that must not bind the shard to this group.
+        // A drained primary joins another shard before it stops leading, and that must not bind the shard to this
+        // group.
         VoterState joined = group.equals(state.group()) && state.shard() != null ? state : in(group);
         if (joined.fence().isAfter(membership.epoch())) {
             return false;

@@ -15,6 +15,7 @@ import io.cairn.server.command.connection.AccessLog;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
+import io.cairn.server.execution.Pause;
 import io.cairn.server.execution.Policy;
 import io.cairn.server.net.Clients;
 import io.cairn.server.net.OutputLimit;
@@ -51,6 +52,7 @@ final class ClientRules implements Clients, Policy {
     private final Janitor janitor;
     private final CommittedOffset committed;
     private final SavePoints savePoints;
+    private final Pause pause;
     private volatile long maxClients;
     private volatile long idleSeconds;
     private volatile boolean isProtected;
@@ -68,9 +70,11 @@ final class ClientRules implements Clients, Policy {
             Loading loading,
             Broker broker,
             Engine engine,
+            Pause pause,
             @Nullable SlotRouter router) {
         this.router = router;
         this.role = role;
+        this.pause = pause;
         this.savePoints = savePoints;
         this.loading = loading;
         this.broker = broker;
@@ -181,7 +185,7 @@ final class ClientRules implements Clients, Policy {
     @Override
     public @Nullable String refusesWrite(Session session) {
         String reason = role.refusesWrite();
-        if (reason == null && committed.lacksReplicas()) {
+        if (reason == null && committed.lacksReplicas() && !pause.changesRole()) { // checked again after a pause
             return CommittedOffset.NOREPLICAS;
         }
         return reason != null ? reason : savePoints.refusesWrite();

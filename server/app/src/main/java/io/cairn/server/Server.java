@@ -186,6 +186,7 @@ public final class Server implements AutoCloseable {
                 loading,
                 broker,
                 engine,
+                pause,
                 router);
         waiters.rights((session, args) -> rules.refusesWoken(session, table().find(args), args));
         CommandRunner calls = new CommandRunner(counters, this::table);

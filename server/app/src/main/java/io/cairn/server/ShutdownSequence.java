@@ -21,6 +21,9 @@ import org.slf4j.LoggerFactory;
 final class ShutdownSequence {
     private static final Logger LOG = LoggerFactory.getLogger(ShutdownSequence.class);
 
+    /** How long a primary that has handed over keeps redirecting clients, so that they need not detect its absence. */
+    private static final long REDIRECT_MILLIS = 1_000;
+
     private final Components parts;
     private final SavePoints savePoints;
     private final ServerCommands.Shutdown exit;
@@ -53,17 +56,20 @@ final class ShutdownSequence {
 
     /**
      * Pauses writes and waits for the replicas to catch up, unless SHUTDOWN has done so. Then fails over if
-     * {@code shutdown-on-sigterm} asks for it.
+     * {@code shutdown-on-sigterm} asks for it. A primary that is elected by its shard's members always hands over, and
+     * does so first, because that waits for only one replica.
      *
      * @return false if SHUTDOWN ABORT arrived in the meantime, so that the server continues
      */
     boolean awaitReplicas() {
         boolean hasWaited = parts.replication().lastWrites().isOver();
+        boolean hasResigned = !hasWaited && resign();
         if (!parts.replication().lastWrites().await()) {
             return false;
         }
         parts.replication().lastWrites().skip();
         if (!hasWaited
+                && !hasResigned
                 && parts.configuration().text(Directives.SHUTDOWN_ON_SIGTERM).contains("failover")) {
             failOver();
         }
@@ -74,6 +80,7 @@ final class ShutdownSequence {
     void failOver() {
         ClusterService cluster = parts.cluster();
         if (cluster != null
+                && !resign()
                 && parts.engine().context().primary()
                 && Succession.name(
                         cluster.control(),
@@ -81,6 +88,23 @@ final class ShutdownSequence {
                         new CommandBatch(parts.engine().context(), true))) {
             parts.replication().lastWrites().awaitOne();
         }
+    }
+
+    /** Hands over if the members of this node's shard vote. Returns whether they do, even if no replica took over. */
+    private boolean resign() {
+        ClusterService cluster = parts.cluster();
+        if (cluster == null || !cluster.control().doMembersVote()) {
+            return false;
+        }
+        if (cluster.resign()) {
+            LOG.info("a replica has taken over, redirecting clients for {} ms", REDIRECT_MILLIS);
+            try {
+                Thread.sleep(REDIRECT_MILLIS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+        return true;
     }
 
     /** Saves the RDB file as {@code shutdown-on-sigterm} and the save points require, unless SHUTDOWN has decided. */

@@ -44,6 +44,7 @@ import picocli.CommandLine.Mixin;
 })
 public final class CreateCommand implements Callable<Integer> {
     private static final String ACKS = "min-replicas-to-ack";
+    private static final String VOTERS = "cluster_failover_voters";
 
     /** The number of voters that a failover needs: primaries of the cluster, or members of the shard. */
     private static final int MIN_VOTERS = 3;
@@ -82,6 +83,7 @@ public final class CreateCommand implements Callable<Integer> {
             for (NodeView node : all) {
                 requireServing(node, replicasOf(node, all).size());
             }
+            requireMemberElections(all);
             all.stream().filter(NodeView::hasSlots).forEach(primary -> print(primary, replicasOf(primary, all)));
         });
         return ExitStatus.SUCCESS;
@@ -176,6 +178,27 @@ public final class CreateCommand implements Callable<Integer> {
                         || node.info().number("counting_replicas") < Math.min(replicas, MIN_VOTERS - 1))) {
             throw new Pending("the replicas of " + node.address() + " to count for " + ACKS
                     + "; its INFO replication has the reason");
+        }
+    }
+
+    /** Returns if all nodes of the shards that can elect their own primary are ready to do so. */
+    private static void requireMemberElections(List<NodeView> all) throws Pending {
+        List<NodeView> primaries = all.stream().filter(NodeView::hasSlots).toList();
+        if (primaries.size() >= MIN_VOTERS
+                || !all.stream().allMatch(node -> node.info().has(VOTERS))) {
+            return;
+        }
+        for (NodeView primary : primaries) {
+            if (!primary.info().has("quorum_state") || primary.info().number("quorum_members") < MIN_VOTERS) {
+                continue;
+            }
+            for (NodeView node : all) {
+                boolean isInShard = primary.id().equals(node.id())
+                        || primary.id().equals(node.myself().primaryId());
+                if (isInShard && !node.info().text(VOTERS).equals("members")) {
+                    throw new Pending(node.address() + " to report " + VOTERS + ":members");
+                }
+            }
         }
     }
 

@@ -50,6 +50,9 @@ public interface ClusterControl {
      */
     List<String> awaitedNodes();
 
+    /** Returns whether the members of this node's shard elect its primary, rather than the primaries of the cluster. */
+    boolean doMembersVote();
+
     /** Starts a handshake with a node; {@code ip} must be an IP literal. */
     void meet(String ip, int port, int busPort);
 

@@ -11,7 +11,7 @@ public enum NodeFlag {
     REPLICA("slave"),
     /** PFAIL: unreachable from this node. */
     SUSPECTED("fail?"),
-    /** FAIL: unreachable from the majority of primaries. */
+    /** FAIL: unreachable from the majority of primaries, or of its shard's members where those vote. */
     FAILED("fail"),
     HANDSHAKE("handshake"),
     NO_ADDRESS("noaddr"),

@@ -24,7 +24,7 @@ public final class Topology {
         OK,
         /** A slot is unassigned, or its owner has failed. */
         NOT_COVERED,
-        /** This node cannot reach the majority of primaries. */
+        /** This node cannot reach the majority of primaries, or of its shard's members where those vote. */
         MINORITY,
         /** This node started or rejoined too recently to trust its slot assignments. */
         JOINING

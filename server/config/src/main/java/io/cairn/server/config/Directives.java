@@ -321,7 +321,8 @@ public final class Directives {
             .directive(Kind.CHOICES, "shutdown-on-sigterm", "default")
             .choices("default", "save", "nosave", "now", "force", "safe", "failover")
             .effect("now and safe are ignored, and force always applies")
-            .doc("Options of SHUTDOWN that SIGTERM and SIGINT apply: save, nosave, failover.");
+            .doc(
+                    "Options of SHUTDOWN that SIGTERM and SIGINT apply: save, nosave, failover. A primary that is elected by the members of its shard always fails over.");
     public static final Directive REPL_DISKLESS = REPLICATION
             .directive(Kind.YES_NO, "repl-diskless-sync", "yes")
             .doc(

@@ -56,6 +56,11 @@ public final class Pause {
         changesRole = on;
     }
 
+    /** Whether writes are paused for a failover. */
+    public boolean changesRole() {
+        return changesRole;
+    }
+
     /** Ends the pause if its deadline has passed; called periodically. */
     public void tick(long nowMillis) {
         State now = state;

@@ -209,6 +209,11 @@ public final class FixedCluster implements ClusterControl {
     }
 
     @Override
+    public boolean doMembersVote() {
+        return false;
+    }
+
+    @Override
     public void persistMigrations() {
         areMigrationsPersisted = true;
     }

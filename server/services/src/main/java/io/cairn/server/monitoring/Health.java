@@ -167,7 +167,7 @@ record Health(List<Problem> problems) {
             critical(
                     found,
                     "cluster_down",
-                    "The cluster is down for this node: some slots are not covered, or a majority of the primaries is unreachable.",
+                    "The cluster is down for this node: some slots are not covered, or a majority of the voters (the primaries, or the members of its shard) is unreachable.",
                     "Run redis-cli --cluster check to find the affected slots and nodes.");
         }
     }

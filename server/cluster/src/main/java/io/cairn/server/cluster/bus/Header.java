@@ -36,17 +36,30 @@ public record Header(
         Set<NodeFlag> flags,
         boolean isUp,
         Set<Mark> marks) {
-    /** The message flags. */
+    /** The message flags. Cairn's own are at the end of the last byte, which Redis and Valkey do not use. */
     public enum Mark {
         /** The sender is a primary that has paused writes for a manual failover. */
-        PAUSED,
+        PAUSED(0),
         /** Requests a vote although the primary has not failed, for a manual failover. */
-        FORCE_ACK,
+        FORCE_ACK(1),
         /** The sender supports extensions, and the message may contain some. */
-        EXTENSIONS;
+        EXTENSIONS(2),
+        /** Requests the vote of a member of the sender's shard, or of a witness to that election. */
+        BY_MEMBERS(21),
+        /** The sender is a replica that cannot reach its primary, and would vote for a successor. */
+        SEEKS_SUCCESSOR(22),
+        /** The sender supports elections by the members of a shard. */
+        MEMBER_ELECTIONS(23);
 
+        private final int position;
+
+        Mark(int position) {
+            this.position = position;
+        }
+
+        /** Returns the flag's bit in the three bytes of marks, of which the first is the least significant. */
         int bit() {
-            return 1 << ordinal();
+            return 1 << position;
         }
     }
 }

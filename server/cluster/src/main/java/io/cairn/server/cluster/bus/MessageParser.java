@@ -109,7 +109,10 @@ final class MessageParser {
         int busPort = in.getShort() & 0xffff;
         int flags = in.getShort() & 0xffff;
         boolean isUp = in.get() == 0;
-        int marks = in.get();
+        int marks = 0;
+        for (int i = 0; i < Layout.MARKS_BYTES; i++) {
+            marks |= (in.get() & 0xff) << i * Byte.SIZE;
+        }
         EnumSet<Header.Mark> marked = EnumSet.noneOf(Header.Mark.class);
         for (Header.Mark mark : Header.Mark.values()) {
             if ((marks & mark.bit()) != 0) {

@@ -85,7 +85,9 @@ public final class MessageWriter {
         for (Header.Mark mark : header.marks()) {
             marks |= mark.bit();
         }
-        out.put((byte) marks).put(new byte[Layout.MARKS_BYTES - 1]);
+        for (int i = 0; i < Layout.MARKS_BYTES; i++) {
+            out.put((byte) (marks >> i * Byte.SIZE));
+        }
     }
 
     private static void slots(ByteBuffer out, BitSet slots) {

@@ -38,6 +38,11 @@ public record OpenSlots(
         return configEpoch != other.configEpoch ? configEpoch > other.configEpoch : version > other.version;
     }
 
+    /** Returns whether no migration is in progress. */
+    public boolean isEmpty() {
+        return migrating.isEmpty() && importing.isEmpty() && claiming.isEmpty() && targets.isEmpty();
+    }
+
     /** Returns the same content with the next version. */
     public OpenSlots next() {
         return new OpenSlots(configEpoch, version + 1, migrating, importing, claiming, targets);

@@ -14,6 +14,7 @@ import io.cairn.server.command.CommandException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -41,12 +42,14 @@ public final class ClusterMachine {
     private final NodePorts ports;
     private final Consumer<Topology> published;
     private final Messenger messenger;
+    private final Electorate electorate;
     private final FailureDetector detector;
     private final Role role;
     private final SlotClaims claims;
     private final Heartbeats heartbeats;
     private final Votes votes;
     private final ManualFailover manualFailover;
+    private final Resignation resignation;
     private final ShardReports shard;
     private final ElectionGuard guard;
     private final Election election;
@@ -56,22 +59,25 @@ public final class ClusterMachine {
     private long ticks;
     private long tickedMillis;
     private boolean isSilent;
+    private volatile boolean doMembersVote;
 
     ClusterMachine(Members members, NodePorts ports, Consumer<Topology> published) {
         this.members = members;
         this.ports = ports;
         this.published = published;
         messenger = new Messenger(members, ports);
-        detector = new FailureDetector(members, ports, messenger);
+        electorate = new Electorate(members, ports);
+        detector = new FailureDetector(members, ports, messenger, electorate);
         role = new Role(members, ports, messenger);
         claims = new SlotClaims(members, ports, messenger, role);
         heartbeats = new Heartbeats(members, ports, messenger, detector, claims);
         votes = new Votes(members, ports, messenger);
         manualFailover = new ManualFailover(members, ports, messenger);
+        resignation = new Resignation(members, ports, electorate, manualFailover);
         shard = new ShardReports(members, ports, messenger, claims, role);
         guard = new ElectionGuard(members, ports, messenger, shard);
-        election = new Election(members, ports, messenger, role, manualFailover, guard);
-        migration = new ReplicaMigration(members, ports, role);
+        election = new Election(members, ports, messenger, role, manualFailover, guard, electorate);
+        migration = new ReplicaMigration(members, ports, role, electorate);
         operator = new Operator(members, ports, messenger, role, claims, manualFailover, guard);
         describeMyself(); // Clients may ask for the address before the first tick.
     }
@@ -93,7 +99,19 @@ public final class ClusterMachine {
     }
 
     List<String> awaitedNodes() {
-        return guard.awaited();
+        return election.awaited();
+    }
+
+    boolean doMembersVote() {
+        return doMembersVote;
+    }
+
+    /** See {@link Resignation#begin}. */
+    synchronized CompletableFuture<Boolean> resign() {
+        detectStall();
+        CompletableFuture<Boolean> outcome = resignation.begin();
+        settle(false);
+        return outcome;
     }
 
     /** Runs the callback once all binding changes are durable, and every possible successor will know the slots. */
@@ -177,6 +195,10 @@ public final class ClusterMachine {
         isChanged |= members.takeChanged();
         boolean isBinding = members.takeBinding();
         if (isChanged || reevaluates) {
+            if (doMembersVote != electorate.isByMembers()) {
+                doMembersVote = !doMembersVote;
+                LOG.info("failover voters of this shard changed voters={}", doMembersVote ? "members" : "primaries");
+            }
             detector.evaluate();
             isChanged |= members.takeChanged();
         }
@@ -221,6 +243,7 @@ public final class ClusterMachine {
         detector.tick(isSecond);
         role.followData();
         manualFailover.tick();
+        resignation.tick();
         election.tick();
         shard.tick(isSecond);
         migration.tick();
@@ -398,6 +421,11 @@ public final class ClusterMachine {
         if (header.primary() == null && header.configEpoch() > sender.configEpoch()) {
             sender.configEpoch(header.configEpoch());
         }
+        Member primary = members.myself().primary();
+        boolean seeksSuccessor = header.marks().contains(Header.Mark.SEEKS_SUCCESSOR)
+                && primary != null
+                && primary.id().equals(header.primary());
+        sender.seekingMillis = seeksSuccessor ? ports.nowMillis() : 0;
         manualFailover.heard(sender, header);
     }
 
@@ -418,7 +446,10 @@ public final class ClusterMachine {
             switch (plain.type()) {
                 case AUTH_REQUEST -> votes.asked(sender, plain.header());
                 case AUTH_ACK -> election.voted(sender, plain.header());
-                case MFSTART -> manualFailover.asked(sender);
+                case MFSTART -> {
+                    manualFailover.asked(sender, plain.header());
+                    election.tick();
+                }
                 default -> throw new IllegalStateException("no handler for " + plain.type());
             }
         }

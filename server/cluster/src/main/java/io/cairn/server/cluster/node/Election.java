@@ -3,9 +3,11 @@ package io.cairn.server.cluster.node;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.bus.Header;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,15 +25,17 @@ import org.slf4j.LoggerFactory;
  * election it would accept writes alongside its successor.
  *
  * <p>With synchronous replication, {@link ElectionGuard} decides which replica may request votes, and neither the offset rank
- * nor the age of the data matters.
+ * nor the age of the data matters. Where {@linkplain Electorate the members of the shard vote}, a replica fences nobody, not
+ * even itself, until a majority of them asks for a successor.
  *
- * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
+ * <p><i>Guarded by the node's {@link ClusterMachine}</i>, except for {@link #awaited}.
  */
 final class Election {
     private static final Logger LOG = LoggerFactory.getLogger(Election.class);
     private static final long DELAY_MILLIS = 500;
     private static final long RANK_MILLIS = 1_000;
     private static final long SHARD_MILLIS = 250;
+    private static final long MEMBER_MILLIS = 200;
     private static final long MIN_ELECTION_MILLIS = 2_000;
     private static final long LAG_BYTES = 1 << 20;
 
@@ -41,7 +45,10 @@ final class Election {
     private final Role role;
     private final ManualFailover manualFailover;
     private final ElectionGuard guard;
+    private final Electorate electorate;
     private final Set<Member> votes = new HashSet<>();
+    private volatile List<String> awaitedVoters = List.of();
+    private boolean isByMembers;
     private boolean isPlanned;
     private boolean isManual;
     private long dueMillis;
@@ -61,7 +68,9 @@ final class Election {
             Messenger messenger,
             Role role,
             ManualFailover manualFailover,
-            ElectionGuard guard) {
+            ElectionGuard guard,
+            Electorate electorate) {
+        this.electorate = electorate;
         this.guard = guard;
         this.members = members;
         this.ports = ports;
@@ -78,8 +87,34 @@ final class Election {
         guard.end();
     }
 
+    /** Returns the IDs of the nodes that block the failover. Callable from any thread. */
+    List<String> awaited() {
+        List<String> unheard = guard.awaited();
+        return unheard.isEmpty() ? awaitedVoters : unheard;
+    }
+
     void tick() {
         Member former = members.myself().primary();
+        advance(former);
+        awaitedVoters = former == null
+                ? List.of()
+                : missingVoters(former).map(Member::id).toList();
+    }
+
+    private Stream<Member> missingVoters(Member former) {
+        if (isWon || !former.isFailing() || !electorate.isByMembers()) {
+            return Stream.empty();
+        }
+        if (epoch != 0) {
+            return voters(former).filter(voter -> !votes.contains(voter));
+        }
+        return electorate.hasMajority(electorate::seeksSuccessor)
+                ? Stream.empty()
+                : electorate.voters().stream()
+                        .filter(voter -> voter != members.myself() && !electorate.seeksSuccessor(voter));
+    }
+
+    private void advance(@Nullable Member former) {
         boolean manual = manualFailover.isReady();
         if (former == null
                 || former.slots.isEmpty()
@@ -89,6 +124,9 @@ final class Election {
             return;
         }
         if (isWon) {
+            if (isByMembers) {
+                former.votedMillis = ports.nowMillis(); // It supports no other candidate during a long promotion.
+            }
             return;
         }
         String reason = manual || guard.applies() ? "" : tooOld();
@@ -106,8 +144,15 @@ final class Election {
         }
         long now = ports.nowMillis();
         long votesMillis = Math.max(MIN_ELECTION_MILLIS, 2 * ports.settings().timeoutMillis());
-        if (isPlanned && (epoch != 0 && now - askedMillis > votesMillis * 2 || manual && !isManual)) {
+        long retryMillis = isByMembers && !isManual ? ports.settings().timeoutMillis() : votesMillis * 2;
+        boolean hasChanged = manual && !isManual || isByMembers != electorate.isByMembers();
+        if (isPlanned && (epoch != 0 && now - askedMillis > retryMillis || hasChanged)) {
             end();
+        }
+        isByMembers = electorate.isByMembers();
+        if (epoch == 0 && isByMembers && !manual && !electorate.isSuccessorWanted()) {
+            end();
+            return;
         }
         if (!isPlanned) {
             plan(former, manual);
@@ -121,7 +166,7 @@ final class Election {
             Promotion grounds = grounds(former, manual);
             if (grounds != null) {
                 promotion = grounds;
-                ask();
+                ask(former);
             }
         }
     }
@@ -157,10 +202,7 @@ final class Election {
         rank = manual ? 0 : rank(former);
         dueMillis = ports.nowMillis();
         if (!manual) {
-            dueMillis += DELAY_MILLIS
-                    + ports.random().nextInt((int) DELAY_MILLIS)
-                    + rank * RANK_MILLIS
-                    + shardsBefore(former) * SHARD_MILLIS;
+            dueMillis += delayMillis(former) + rank * RANK_MILLIS;
             messenger.broadcastPong(members.replicasOf(former)); // Lets the other replicas rank themselves.
             LOG.info(
                     "failover election starts in {} ms rank={} offset={}",
@@ -168,6 +210,18 @@ final class Election {
                     rank,
                     ports.offset());
         }
+    }
+
+    /** The FAIL message needs time to reach the primaries. Members already agree, and only avoid standing at once. */
+    private long delayMillis(Member former) {
+        if (!isByMembers) {
+            return DELAY_MILLIS + ports.random().nextInt((int) DELAY_MILLIS) + shardsBefore(former) * SHARD_MILLIS;
+        }
+        String myself = members.myself().id();
+        return MEMBER_MILLIS
+                * electorate.voters().stream()
+                        .filter(voter -> voter != former && voter.id().compareTo(myself) < 0)
+                        .count();
     }
 
     private long rank(Member former) {
@@ -193,25 +247,57 @@ final class Election {
         return Math.max(0, failed.indexOf(former));
     }
 
-    private void ask() {
-        members.currentEpoch(members.currentEpoch() + 1);
+    private void ask(Member former) {
+        members.currentEpoch(guard.applies() ? electorate.nextEpoch() : members.currentEpoch() + 1);
         epoch = members.currentEpoch();
         askedMillis = ports.nowMillis();
         members.bind();
-        LOG.info("requesting failover votes epoch={} needed={} offset={}", epoch, members.majority(), ports.offset());
-        messenger.requestVotes(isManual);
+        Set<Header.Mark> marks = isManual ? EnumSet.of(Header.Mark.FORCE_ACK) : EnumSet.noneOf(Header.Mark.class);
+        List<Member> to = members.others();
+        if (isByMembers) {
+            members.lastVoteEpoch = epoch;
+            former.votedMillis = askedMillis;
+            votes.add(members.myself());
+            marks.add(Header.Mark.BY_MEMBERS);
+            to = voters(former).toList();
+            LOG.info("requesting failover votes epoch={} voters={} offset={}", epoch, to, ports.offset());
+        } else {
+            LOG.info(
+                    "requesting failover votes epoch={} needed={} offset={}",
+                    epoch,
+                    members.majority(),
+                    ports.offset());
+        }
+        messenger.requestVotes(marks, to);
+    }
+
+    /** Returns the nodes that are asked in an election by members. */
+    private Stream<Member> voters(Member former) {
+        return Stream.concat(electorate.voters().stream(), electorate.witnesses(former).stream());
+    }
+
+    private boolean hasEnoughVotes(Member former) {
+        if (!isByMembers) {
+            return votes.size() >= members.majority();
+        }
+        return electorate.hasMajority(votes::contains)
+                && (promotion instanceof Promotion.Forced || votes.containsAll(electorate.witnesses(former)));
     }
 
     void voted(Member voter, Header header) {
-        if (epoch == 0 || isWon || !voter.isVoter() || header.currentEpoch() < epoch) {
+        Member former = members.myself().primary();
+        if (epoch == 0
+                || isWon
+                || former == null
+                || !voter.isVoter() && !isByMembers
+                || header.currentEpoch() < epoch) {
             return;
         }
         votes.add(voter);
-        if (votes.size() >= members.majority()) {
+        if (hasEnoughVotes(former)) {
             isWon = true;
             long won = epoch;
             LOG.info("failover election won epoch={} votes={}", won, votes.size());
-            @Nullable Member former = members.myself().primary();
             role.lead(promotion, () -> {
                 if (isWon && epoch == won) { // A manual failover may have timed out meanwhile.
                     end();

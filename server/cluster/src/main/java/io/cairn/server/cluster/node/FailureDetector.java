@@ -12,7 +12,8 @@ import org.slf4j.LoggerFactory;
  * Detects node failures and computes the cluster state.
  *
  * <p>A node that does not respond is suspected (PFAIL). Once the majority of primaries with slots suspects it, it is
- * marked as failed (FAIL), and this is broadcast.
+ * marked as failed (FAIL), and this is broadcast. Where {@linkplain Electorate the members of a shard decide}, it takes
+ * their majority to mark their primary as failed, and to serve clients.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
@@ -29,16 +30,18 @@ final class FailureDetector {
     private final Members members;
     private final NodePorts ports;
     private final Messenger messenger;
+    private final Electorate electorate;
     private long startedMillis;
     private long partitionedMillis;
     private long awayMillis;
     private boolean mustBroadcast;
     private boolean isSilent;
 
-    FailureDetector(Members members, NodePorts ports, Messenger messenger) {
+    FailureDetector(Members members, NodePorts ports, Messenger messenger, Electorate electorate) {
         this.members = members;
         this.ports = ports;
         this.messenger = messenger;
+        this.electorate = electorate;
         begin();
     }
 
@@ -102,9 +105,14 @@ final class FailureDetector {
 
     /** Marks a node as failed, after the majority has agreed. */
     void fail(Member member) {
+        boolean isByMembers = isDecidedByMembers(member);
+        if (isByMembers && !member.isLost(ports.nowMillis(), ports.settings().timeoutMillis())) {
+            return; // The sender may be a former primary that considers itself the majority.
+        }
         if (member != members.myself() && !member.is(NodeFlag.FAILED)) {
             LOG.warn(
-                    "node is unreachable for a majority of primaries, marked as FAIL node={} slots={}",
+                    "node is unreachable for a majority of {}, marked as FAIL node={} slots={}",
+                    isByMembers ? "its shard" : "primaries",
                     member,
                     member.slots.cardinality());
             member.set(NodeFlag.FAILED, true);
@@ -113,15 +121,20 @@ final class FailureDetector {
         }
     }
 
+    private boolean isDecidedByMembers(Member member) {
+        return member == members.myself().primary() && electorate.isByMembers();
+    }
+
     /**
      * Handles a pong. A primary that still owns slots keeps its FAIL flag for a while, because its replicas may be
-     * about to replace it.
+     * about to replace it. Members that decide themselves do not replace a primary that answers.
      */
     void answered(Member member) {
         member.set(NodeFlag.SUSPECTED, false);
         if (member.is(NodeFlag.FAILED)) {
             long sinceMillis = ports.nowMillis() - member.failedMillis;
             if (!member.isVoter()
+                    || isDecidedByMembers(member)
                     || sinceMillis > REPORT_TIMEOUTS * ports.settings().timeoutMillis()) {
                 LOG.info("node is reachable again, FAIL cleared node={}", member);
                 member.set(NodeFlag.FAILED, false);
@@ -162,6 +175,11 @@ final class FailureDetector {
                 suspect(member);
             }
         }
+        Member primary = members.myself().primary();
+        if (primary != null && (isSecond || !primary.is(NodeFlag.FAILED)) && electorate.isSuccessorWanted()) {
+            fail(primary);
+            messenger.fail(primary); // This is repeated, because the other shard cannot reach that verdict itself.
+        }
         if (mustBroadcast) {
             // Send the failure report now, so that the other primaries need not wait for a random ping.
             mustBroadcast = false;
@@ -195,6 +213,10 @@ final class FailureDetector {
         }
     }
 
+    private boolean isReachable(Member member) {
+        return !member.isFailing() && (member == members.myself() || member.heardMillis > awayMillis);
+    }
+
     private State state() {
         int covered = 0;
         int voters = 0;
@@ -202,13 +224,16 @@ final class FailureDetector {
         for (Member member : members.all()) {
             if (member.isVoter()) {
                 voters++;
-                boolean isHeard = member == members.myself() || member.heardMillis > awayMillis;
-                reachable += member.isFailing() || !isHeard ? 0 : 1;
+                reachable += isReachable(member) ? 1 : 0;
                 covered += member.is(NodeFlag.FAILED) ? 0 : member.slots.cardinality();
             }
         }
         long now = ports.nowMillis();
-        if (isSilent || voters > 0 && reachable < voters / 2 + 1) {
+        boolean hasMajority = electorate.isByMembers()
+                // A replica without an address is not pinged, and therefore never suspected.
+                ? electorate.hasMajority(member -> isReachable(member) && !member.is(NodeFlag.NO_ADDRESS))
+                : voters == 0 || reachable > voters / 2;
+        if (isSilent || !hasMajority) {
             partitionedMillis = now;
             return State.MINORITY;
         }

@@ -127,6 +127,7 @@ final class Heartbeats {
     private void learn(Link link, Member sender, Heartbeat message) {
         Header header = message.header();
         sender.set(NodeFlag.NO_FAILOVER, header.flags().contains(NodeFlag.NO_FAILOVER));
+        sender.foreign(!header.marks().contains(Header.Mark.MEMBER_ELECTIONS));
         Wire wire = link.wire();
         if (!link.isOutgoing && message.type() == BusMessage.Type.PING && wire != null) {
             moved(sender, header, wire.remoteIp());

@@ -9,13 +9,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Both sides of a manual failover. The primary pauses writes and reports its replication offset; the replica requests
- * votes as soon as it has applied exactly that offset. Both sides abort after five seconds.
+ * votes as soon as it has applied exactly that offset. Both sides abort after five seconds. The replica starts it, unless
+ * the primary {@linkplain Resignation resigns}.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
 final class ManualFailover {
     private static final Logger LOG = LoggerFactory.getLogger(ManualFailover.class);
-    private static final long TIMEOUT_MILLIS = 5_000;
+    static final long TIMEOUT_MILLIS = 5_000;
 
     /** How the replica takes over. */
     enum Mode {
@@ -53,17 +54,31 @@ final class ManualFailover {
 
     /** On the replica: starts the failover. */
     void begin(Member primary, Mode how) {
-        end();
-        untilMillis = ports.nowMillis() + TIMEOUT_MILLIS;
-        mode = how;
-        LOG.info("manual failover started primary={} forced={}", primary, how != Mode.COORDINATED);
+        start(primary, how);
         if (how == Mode.COORDINATED) {
             messenger.plain(primary, BusMessage.Type.MFSTART);
         }
     }
 
-    /** On the primary: handles a replica's MFSTART. */
-    void asked(Member by) {
+    private void start(Member primary, Mode how) {
+        end();
+        untilMillis = ports.nowMillis() + TIMEOUT_MILLIS;
+        mode = how;
+        LOG.info("manual failover started primary={} forced={}", primary, how != Mode.COORDINATED);
+    }
+
+    /** On the primary: pauses writes, and then asks the replica to take over. */
+    void offer(Member replica) {
+        pause(replica, () -> messenger.plain(replica, BusMessage.Type.MFSTART));
+    }
+
+    /** Handles the MFSTART of a replica, or of a primary that has paused writes. */
+    void asked(Member by, Header header) {
+        if (by == members.myself().primary() && header.marks().contains(Header.Mark.PAUSED)) {
+            start(by, Mode.COORDINATED);
+            heard(by, header);
+            return;
+        }
         if (!members.myself().isPrimary() || by.primary() != members.myself()) {
             return;
         }
@@ -71,6 +86,10 @@ final class ManualFailover {
             LOG.warn("manual failover refused because a slot handover is in progress replica={}", by);
             return;
         }
+        pause(by, () -> messenger.heartbeat(by.link, BusMessage.Type.PING));
+    }
+
+    private void pause(Member by, Runnable announce) {
         end();
         untilMillis = ports.nowMillis() + TIMEOUT_MILLIS;
         successor = by;
@@ -79,7 +98,7 @@ final class ManualFailover {
         ports.pause(() -> {
             if (successor == by && untilMillis == until) {
                 messenger.isPaused = true;
-                messenger.heartbeat(by.link, BusMessage.Type.PING);
+                announce.run();
             }
         });
     }
@@ -105,6 +124,10 @@ final class ManualFailover {
     /** Returns whether this primary is handing over to a replica. */
     boolean hasSuccessor() {
         return successor != null;
+    }
+
+    boolean isSuccessor(Member replica) {
+        return successor == replica;
     }
 
     Mode mode() {

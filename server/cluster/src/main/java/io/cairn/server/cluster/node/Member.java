@@ -30,6 +30,7 @@ final class Member {
     private @Nullable String shard;
     private @Nullable Member primary;
     private long configEpoch;
+    private boolean isForeign;
 
     /** The slots that it owns; maintained by {@link Members}. */
     final BitSet slots = new BitSet(Topology.SLOTS);
@@ -61,6 +62,9 @@ final class Member {
 
     /** The current epoch in its last message. */
     long knownEpoch;
+
+    /** When its last message arrived, if that asked for a successor to this node's primary; otherwise 0. */
+    long seekingMillis;
 
     long failedMillis;
     long votedMillis;
@@ -130,6 +134,23 @@ final class Member {
     /** Returns whether it is flagged PFAIL or FAIL. */
     boolean isFailing() {
         return is(NodeFlag.SUSPECTED) || is(NodeFlag.FAILED);
+    }
+
+    /** Returns whether it is flagged PFAIL or FAIL, and this node itself has not heard from it for the node timeout. */
+    boolean isLost(long nowMillis, long timeoutMillis) {
+        return isFailing() && nowMillis - heardMillis > timeoutMillis;
+    }
+
+    /** Returns whether it is known not to support elections by members: it is Redis, Valkey or an earlier Cairn. */
+    boolean isForeign() {
+        return isForeign;
+    }
+
+    void foreign(boolean next) {
+        if (isForeign != next) {
+            isForeign = next;
+            changed.run();
+        }
     }
 
     /** Returns whether it votes in elections and counts toward the majority. */

@@ -121,6 +121,14 @@ final class Members {
         return myself.isPrimary() ? myself : myself.primary();
     }
 
+    /** Returns whether this node has lost its primary. After a vote, it gives that candidate a node timeout to take over. */
+    boolean seeksSuccessor(long nowMillis, long timeoutMillis) {
+        Member primary = myself.primary();
+        return primary != null
+                && primary.isLost(nowMillis, timeoutMillis)
+                && nowMillis - primary.votedMillis > timeoutMillis;
+    }
+
     Collection<Member> all() {
         return byId.values();
     }

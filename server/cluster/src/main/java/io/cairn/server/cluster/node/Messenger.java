@@ -192,10 +192,10 @@ final class Messenger {
         send(to.link, new Update(header(Set.of()), owner.configEpoch(), owner.id(), slots));
     }
 
-    /** Broadcasts an AUTH_REQUEST. */
-    void requestVotes(boolean manual) {
-        Plain message = new Plain(BusMessage.Type.AUTH_REQUEST, header(manual ? Set.of(Mark.FORCE_ACK) : Set.of()));
-        members.others().forEach(member -> send(member.link, message));
+    /** Sends an AUTH_REQUEST. */
+    void requestVotes(Set<Mark> marks, Collection<Member> to) {
+        Plain message = new Plain(BusMessage.Type.AUTH_REQUEST, header(marks));
+        to.forEach(member -> send(member.link, message));
     }
 
     /** Sends an AUTH_ACK or MFSTART. */
@@ -204,7 +204,9 @@ final class Messenger {
     }
 
     void shardState(Report report, boolean isCandidate, Collection<Member> to) {
-        ShardState message = new ShardState(header(Set.of()), report, isCandidate, members.replicated);
+        Header header = header(Set.of());
+        header.slots().andNot(members.doubtful); // Another replica learns the primary's own claim from this message.
+        ShardState message = new ShardState(header, report, isCandidate, members.replicated);
         to.forEach(member -> send(member.link, message));
     }
 
@@ -217,10 +219,13 @@ final class Messenger {
         Member myself = members.myself();
         Member primary = members.myPrimary();
         NodeSettings settings = ports.settings();
-        EnumSet<Mark> marks = EnumSet.of(Mark.EXTENSIONS);
+        EnumSet<Mark> marks = EnumSet.of(Mark.EXTENSIONS, Mark.MEMBER_ELECTIONS);
         marks.addAll(more);
         if (isPaused) {
             marks.add(Mark.PAUSED);
+        }
+        if (members.seeksSuccessor(ports.nowMillis(), settings.timeoutMillis())) {
+            marks.add(Mark.SEEKS_SUCCESSOR);
         }
         BitSet slots = primary == null ? new BitSet() : (BitSet) primary.slots.clone();
         members.given

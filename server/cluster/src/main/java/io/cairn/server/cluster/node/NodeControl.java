@@ -312,6 +312,22 @@ public final class NodeControl implements ClusterControl {
     }
 
     @Override
+    public boolean doMembersVote() {
+        return machine.doMembersVote();
+    }
+
+    /**
+     * Hands this primary's role to a replica if {@link #doMembersVote}, and returns whether one has taken over. Blocks for
+     * a few seconds at most.
+     */
+    public boolean resign() {
+        // The machine does not tick while this node is unable to commit.
+        return machine.resign()
+                .completeOnTimeout(false, ManualFailover.TIMEOUT_MILLIS + 1_000, TimeUnit.MILLISECONDS)
+                .join();
+    }
+
+    @Override
     public Map<String, BitSet> given() {
         synchronized (machine) {
             return machine.members().givenTo();

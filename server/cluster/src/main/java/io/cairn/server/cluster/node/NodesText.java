@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Slots are {@code n}, {@code a-b}, and on this node's line {@code [n->-id]} for a migrating slot and
  * {@code [n-<-id]} for an importing one. After the epochs, {@code lostSlots} lists the slots whose keys must be
- * deleted, {@code givenSlots} lists pending handovers as {@code id:epoch:slots}, and {@code openSlots} holds the
- * replicated {@link OpenSlots}; Redis ignores all three. Nodes in
- * handshake are omitted. If the epochs are missing, the highest config epoch is used, and this node is assumed to have
+ * deleted, {@code givenSlots} lists pending handovers as {@code id:epoch:slots}, {@code openSlots} holds the
+ * replicated {@link OpenSlots}, and {@code foreignNodes} lists the {@linkplain Member#isForeign foreign} nodes; Redis
+ * ignores all four. Nodes in handshake are omitted. If the epochs are missing, the highest config epoch is used, and this node is assumed to have
  * voted in it.
  *
  * <p><i>Immutable.</i>
@@ -78,6 +78,11 @@ final class NodesText {
         }
         if (!members.replicated.equals(OpenSlots.NONE)) {
             out.append(" openSlots ").append(members.replicated.encode());
+        }
+        List<String> foreign =
+                members.all().stream().filter(Member::isForeign).map(Member::id).toList();
+        if (!foreign.isEmpty()) {
+            out.append(" foreignNodes ").append(String.join(";", foreign));
         }
         return out.append('\n').toString();
     }
@@ -210,6 +215,12 @@ final class NodesText {
                     members.replicated = OpenSlots.parse(open);
                 } catch (IllegalArgumentException e) {
                     throw corrupt("\"" + open + "\" is not a list of open slots");
+                }
+            }
+            for (String id : variable("foreignNodes")) {
+                Member member = members.find(id(id));
+                if (member != null && member != members.myself()) { // An operator may have deleted its line.
+                    member.foreign(true);
                 }
             }
             return members;

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Replica migration: an orphaned primary, whose last replica has failed, gets a replica from the primary that has the
  * most. Of all candidates, the replica with the smallest node ID migrates, unless its primary needs it for
- * {@code min-replicas-to-ack}.
+ * {@code min-replicas-to-ack}, or its shard for an election {@linkplain Electorate by its members}.
  *
  * <p>With synchronous replication, the replica first has its primary remove it from the quorum. Until then it may hold the
  * only other copy of an acknowledged write.
@@ -34,13 +34,15 @@ final class ReplicaMigration {
     private final Members members;
     private final NodePorts ports;
     private final Role role;
+    private final Electorate electorate;
     private boolean isLeaving;
     private long leavingMillis;
 
-    ReplicaMigration(Members members, NodePorts ports, Role role) {
+    ReplicaMigration(Members members, NodePorts ports, Role role, Electorate electorate) {
         this.members = members;
         this.ports = ports;
         this.role = role;
+        this.electorate = electorate;
     }
 
     void tick() {
@@ -104,7 +106,7 @@ final class ReplicaMigration {
         return first == members.myself() ? orphan : null;
     }
 
-    /** Returns whether the primary could not commit writes without this replica. */
+    /** Returns whether the primary could not commit writes, or not be replaced, without this replica. */
     private boolean isNeeded(Member primary) {
         Report own = ports.report();
         Membership membership = own.membership();
@@ -119,7 +121,7 @@ final class ReplicaMigration {
                         .filter(replica ->
                                 replica != members.myself() && quorum.members().contains(replica.id()))
                         .count()
-                < quorum.acks();
+                < Math.max(quorum.acks(), electorate.isByMembers() ? Electorate.MIN_VOTERS - 1 : 0);
     }
 
     private List<Member> working(Member primary) {

@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The voter's side of a failover election. A node votes at most once per epoch, and its vote is durable before it is
- * sent.
+ * sent. A request for an election {@linkplain Electorate by members} is also answered by replicas.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
@@ -28,7 +28,7 @@ final class Votes {
     }
 
     void asked(Member candidate, Header request) {
-        if (!members.myself().isVoter()) {
+        if (!members.myself().isVoter() && !request.marks().contains(Header.Mark.BY_MEMBERS)) {
             return;
         }
         String refusal = refuses(candidate, request);
@@ -49,20 +49,27 @@ final class Votes {
 
     private @Nullable String refuses(Member candidate, Header request) {
         Member former = candidate.primary();
-        if (request.currentEpoch() < members.currentEpoch()) {
+        // An election in the other shard raises the current epoch, but does not compete with one by members.
+        boolean isByMembers = request.marks().contains(Header.Mark.BY_MEMBERS);
+        if (request.currentEpoch() < members.currentEpoch() && !isByMembers) {
             return "stale epoch, the current epoch is " + members.currentEpoch();
         }
-        if (members.lastVoteEpoch == members.currentEpoch()) {
+        if (members.lastVoteEpoch >= request.currentEpoch()) {
             return "already voted in this epoch";
         }
         if (candidate.isPrimary() || former == null) {
             return "not the replica of a known primary";
         }
-        if (!former.is(NodeFlag.FAILED) && !request.marks().contains(Header.Mark.FORCE_ACK)) {
+        long timeout = ports.settings().timeoutMillis();
+        boolean isWitness =
+                isByMembers && !candidate.shard().equals(members.myself().shard());
+        boolean hasFailed =
+                isByMembers ? isWitness || former.isLost(ports.nowMillis(), timeout) : former.is(NodeFlag.FAILED);
+        if (!hasFailed && !request.marks().contains(Header.Mark.FORCE_ACK)) {
             return "its primary has not failed";
         }
         long sinceMillis = ports.nowMillis() - former.votedMillis;
-        if (sinceMillis < PAUSE_TIMEOUTS * ports.settings().timeoutMillis()) {
+        if (sinceMillis < PAUSE_TIMEOUTS * timeout && !isByMembers) { // Members pause their pre-votes instead.
             return "voted for this shard " + sinceMillis + " ms ago";
         }
         for (int slot = request.slots().nextSetBit(0);

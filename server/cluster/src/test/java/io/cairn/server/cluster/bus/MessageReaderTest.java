@@ -79,8 +79,10 @@ class MessageReaderTest {
             }
         }
         Set<Header.Mark> marks = EnumSet.of(Header.Mark.EXTENSIONS);
-        if (random.nextBoolean()) {
-            marks.add(Header.Mark.PAUSED);
+        for (Header.Mark mark : Header.Mark.values()) {
+            if (random.nextBoolean()) {
+                marks.add(mark);
+            }
         }
         return new Header(
                 FIRST,

@@ -27,7 +27,9 @@ import org.junit.jupiter.params.provider.EnumSource;
  * partition accepts no writes. Once the faults stop, the cluster must recover: all nodes agree on the owner of each
  * slot, and only that owner accepts writes.
  *
- * <p>With {@code min-replicas-to-ack}, random sequences of {@link OperatorEvents} must also lose no committed write.
+ * <p>With {@code min-replicas-to-ack}, random sequences of {@link OperatorEvents} must also lose no committed write, and
+ * no two nodes may win the same epoch. That includes clusters of one or two shards, in which the members of a shard vote,
+ * and their growth to three shards and back.
  */
 class ClusterSimulationTest {
     private static final int STEPS = 25;
@@ -63,7 +65,74 @@ class ClusterSimulationTest {
     @Seeded(runs = 5, longRuns = 300)
     void operatorEventsLoseNoCommittedWrite(long seed) {
         Random random = new Random(seed);
-        SimulatedCluster cluster = SimulatedCluster.random(random);
+        applyOperatorEvents(SimulatedCluster.random(random), random);
+    }
+
+    @Seeded(runs = 5, longRuns = 300)
+    void operatorEventsLoseNoCommittedWriteInASmallCluster(long seed) {
+        Random random = new Random(seed);
+        applyOperatorEvents(SimulatedCluster.small(random), random);
+    }
+
+    @Seeded(runs = 10, longRuns = 3_000)
+    void aSmallClusterLosesNoCommittedWrite(long seed) {
+        Random random = new Random(seed);
+        SimulatedCluster cluster = SimulatedCluster.small(random);
+        for (int step = 0; step < STEPS; step++) {
+            cluster.step(random);
+            cluster.run(random.nextInt(3_000));
+        }
+        cluster.recover();
+    }
+
+    /** Faults strike while the nodes disagree about the number of shards, and so about who votes. */
+    @Seeded(runs = 3, longRuns = 500)
+    void aClusterGrowsFromOneShardToThreeAndShrinksAgain(long seed) {
+        Random random = new Random(seed);
+        SimulatedCluster cluster = new SimulatedCluster(random, 1, 3, 2, 1);
+        List<SimulatedNode> nodes = cluster.world.nodes;
+        BitSet second = new BitSet();
+        second.set(0, 100); // The simulated replication is too slow for a migration of much data.
+        BitSet third = new BitSet();
+        third.set(1_000, 1_100);
+        requireFailover(cluster, 1);
+        migrateWithFaults(cluster, nodes.get(0), nodes.get(1), second);
+        requireFailover(cluster, 2);
+        migrateWithFaults(cluster, nodes.get(0), nodes.get(2), third);
+        requireFailover(cluster, 3);
+        migrateWithFaults(cluster, nodes.get(2), nodes.get(1), third);
+        requireFailover(cluster, 2);
+        second.or(third);
+        migrateWithFaults(cluster, nodes.get(1), nodes.get(0), second);
+        requireFailover(cluster, 1);
+    }
+
+    /** Migrates slots between the shards of two nodes, and repeats that if a fault has cancelled it. */
+    private static void migrateWithFaults(
+            SimulatedCluster cluster, SimulatedNode from, SimulatedNode to, BitSet slots) {
+        Random random = cluster.world.random;
+        int slot = slots.nextSetBit(0);
+        for (int attempt = 0; !cluster.primaryOf(to).topology().isPlain(slot); attempt++) {
+            assertTrue(attempt < 20, "the slots migrate");
+            SimulatedMove.begin(cluster.world, cluster.primaryOf(from), cluster.primaryOf(to), slots, () -> {});
+            cluster.run(random.nextInt(1_000));
+            for (int faults = random.nextInt(5); faults > 0; faults--) {
+                cluster.fault(random);
+                cluster.run(random.nextInt(random.nextBoolean() ? 200 : 5_000));
+            }
+            cluster.recover();
+        }
+    }
+
+    private static void requireFailover(SimulatedCluster cluster, int shards) {
+        List<SimulatedNode> owners = cluster.owners();
+        assertEquals(shards, owners.size());
+        owners.forEach(owner -> assertEquals(shards < 3, owner.machine().doMembersVote()));
+        cluster.failOver(owners.get(cluster.world.random.nextInt(shards)));
+        cluster.recover();
+    }
+
+    private static void applyOperatorEvents(SimulatedCluster cluster, Random random) {
         OperatorEvents events = new OperatorEvents(cluster);
         for (int round = 0; round < EVENTS; round++) {
             for (int faults = random.nextInt(4); faults > 0; faults--) {

@@ -50,6 +50,7 @@ class NodesTextTest {
         Member second = Objects.requireNonNull(members.find(TWO));
         members.lost.set(8000, 8002);
         members.lost.set(9000);
+        second.foreign(true);
         members.given.put(12, new Members.Given(second, 2));
         members.given.put(13, new Members.Given(second, 3));
         members.given.put(14, new Members.Given(second, 3));
@@ -58,6 +59,7 @@ class NodesTextTest {
         Members again = read(text);
         assertEquals(text, NodesText.write(again, false, TestClock.stopped(1)));
         assertEquals(members.lost, again.lost);
+        assertTrue(Objects.requireNonNull(again.find(TWO)).isForeign());
         assertEquals(Set.of(12, 13, 14, 7000), again.given.keySet());
         assertEquals(2, Objects.requireNonNull(again.given.get(12)).epoch());
         assertEquals(TWO, Objects.requireNonNull(again.given.get(7000)).to().id());
@@ -101,6 +103,7 @@ class NodesTextTest {
         "vars, , line 4: has",
         "' 6', '', line 4: the value of lastVoteEpoch is missing",
         "' 6', ' 6 lostSlots 5-', 'line 4: \"5-\" is not a list of slots'",
+        "' 6', ' 6 foreignNodes x', 'line 4: \"x\" is not a node ID'",
         "' 6', ' 6 givenSlots x', 'line 4: \"x\" is not id:epoch:slots'",
         "' 6', ' 6 givenSlots x:1:5', line 4: there is no line for node x",
         "'connected\nvars currentEpoch 7 lastVoteEpoch 6\n', connected, line 3: unexpected end of file",

@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.node;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,7 +14,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * A simulated cluster of three shards with {@code min-replicas-to-ack} above 0, its clients and its faults. Every
+ * A simulated cluster with {@code min-replicas-to-ack} above 0, its clients and its faults. Every
  * committed write must be in the history of every later primary ({@link CommittedHistory}).
  *
  * <p><i>Confined to the test's thread.</i>
@@ -25,9 +26,14 @@ final class SimulatedCluster {
     final SimulatedWorld world;
 
     SimulatedCluster(Random random, int shards, int replicas, int acks) {
+        this(random, shards, shards, replicas, acks);
+    }
+
+    /** Creates a cluster in which only the first {@code owners} shards have slots. */
+    SimulatedCluster(Random random, int owners, int shards, int replicas, int acks) {
         world = new SimulatedWorld(random);
         world.acks = acks;
-        world.create(shards, shards * (1 + replicas));
+        world.create(owners, shards, shards * (1 + replicas));
         run(1_000);
     }
 
@@ -35,6 +41,11 @@ final class SimulatedCluster {
     static SimulatedCluster random(Random random) {
         int replicas = 1 + random.nextInt(3);
         return new SimulatedCluster(random, SHARDS, replicas, 1 + random.nextInt(Math.min(2, replicas)));
+    }
+
+    /** Creates a cluster of one or two shards, each with three to five members. */
+    static SimulatedCluster small(Random random) {
+        return new SimulatedCluster(random, 1 + random.nextInt(2), 2 + random.nextInt(3), 1 + random.nextInt(2));
     }
 
     /** Lets time pass while clients write to every node that accepts it. */
@@ -81,6 +92,10 @@ final class SimulatedCluster {
             assertTrue(primaryOf(node).replication.isCommitted(node.log().size()), this::describe);
             world.history.checkOwner(node);
         }
+        List<Long> epochs = owners().stream()
+                .map(node -> node.topology().myself().configEpoch())
+                .toList();
+        assertEquals(epochs.stream().distinct().toList(), epochs, "config epochs are unique");
     }
 
     /** Returns whether every node is an intact member of a shard that accepts writes and is not changing its quorum. */
@@ -115,14 +130,41 @@ final class SimulatedCluster {
                 .orElse(node);
     }
 
+    /** Returns the running nodes that consider themselves primaries with slots. */
+    List<SimulatedNode> owners() {
+        return world.nodes.stream()
+                .filter(node -> node.isUp() && node.topology().votes())
+                .toList();
+    }
+
+    /** Kills a primary with slots, and waits until another node of its shard has committed a write. */
+    SimulatedNode failOver(SimulatedNode primary) {
+        int slot = primary.machine().members().myself().slots.nextSetBit(0);
+        primary.crash();
+        await(
+                "a successor accepts writes",
+                () -> world.nodes.stream().anyMatch(node -> node.write(slot, world.writes++)));
+        SimulatedNode successor = owners().stream()
+                .filter(node -> node.topology().isPlain(slot))
+                .findFirst()
+                .orElseThrow();
+        int end = successor.log().size();
+        await("the successor commits", () -> successor.replication.isCommitted(end));
+        return successor;
+    }
+
     long shardSize(SimulatedNode primary) {
         return world.nodes.stream().filter(node -> primaryOf(node) == primary).count();
     }
 
     /** Injects a random fault, or starts a routine change. */
     void step(Random random) {
+        step(random, 16);
+    }
+
+    private void step(Random random, int kinds) {
         SimulatedNode node = random.nextBoolean() ? world.any() : primaryOf(world.any());
-        switch (random.nextInt(16)) {
+        switch (random.nextInt(kinds)) {
             case 0 -> {
                 for (int i = 0; i < world.sides.length; i++) {
                     world.sides[i] = random.nextInt(3) == 0 ? 1 : 0;
@@ -148,7 +190,13 @@ final class SimulatedCluster {
                 node.validityFactor = random.nextInt(2);
             }
             case 10 -> operate(node, operator -> operator.failover(Failover.COORDINATED));
-            case 11 -> operate(node, random.nextBoolean() ? Operator::succeed : Operator::bumpEpoch);
+            case 11 -> {
+                if (node.isServing() && node.machine().doMembersVote() && random.nextBoolean()) {
+                    var unused = node.machine().resign().thenRun(() -> world.after(0, () -> crash(node, false)));
+                } else {
+                    operate(node, random.nextBoolean() ? Operator::succeed : Operator::bumpEpoch);
+                }
+            }
             case 12 -> {
                 for (int i = 0; i < 10; i++) {
                     moveSlots();
@@ -156,6 +204,11 @@ final class SimulatedCluster {
             }
             default -> reconfigure(random);
         }
+    }
+
+    /** Injects a random fault or a failover, but neither migrates slots nor changes a membership. */
+    void fault(Random random) {
+        step(random, 12);
     }
 
     private void moveSlots() {

@@ -9,6 +9,7 @@ import io.cairn.replication.quorum.VoterState;
 import io.cairn.server.cluster.SlotData;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
+import io.cairn.server.cluster.bus.Header;
 import io.cairn.wal.simulation.TestClock;
 import io.cairn.wal.time.Clock;
 import java.nio.ByteBuffer;
@@ -17,6 +18,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -87,6 +89,9 @@ final class SimulatedNode implements NodePorts {
 
     /** Whether a data file is corrupt. */
     boolean isCorrupt;
+
+    /** Whether its heartbeats look like those of Redis or of an earlier release. */
+    boolean isForeign;
 
     /** How long the disk takes at most. */
     int slowMillis = 5;
@@ -293,6 +298,29 @@ final class SimulatedNode implements NodePorts {
         assertTrue(message.header().currentEpoch() <= onDisk("currentEpoch"), "the epoch is on disk");
     }
 
+    /** Returns the message as other nodes receive it. */
+    BusMessage onWire(BusMessage message) {
+        if (!isForeign || !(message instanceof BusMessage.Heartbeat heartbeat)) {
+            return message;
+        }
+        Header own = heartbeat.header();
+        Header plain = new Header(
+                own.sender(),
+                own.currentEpoch(),
+                own.configEpoch(),
+                own.offset(),
+                own.slots(),
+                own.primary(),
+                own.ip(),
+                own.port(),
+                own.secondPort(),
+                own.busPort(),
+                own.flags(),
+                own.isUp(),
+                Set.of(Header.Mark.EXTENSIONS));
+        return new BusMessage.Heartbeat(heartbeat.type(), plain, heartbeat.gossip(), heartbeat.extensions());
+    }
+
     /** How often it has had its file replaced. */
     long saves() {
         return savesBegun;
@@ -469,7 +497,12 @@ final class SimulatedNode implements NodePorts {
                 if (isSynchronous()) {
                     replication.promote(promotion);
                 }
+                boolean wasReplica = machine().members().myself().isReplica();
                 promoted.run();
+                Member myself = machine().members().myself();
+                if (isSynchronous() && wasReplica && myself.isPrimary() && !(promotion instanceof Promotion.Forced)) {
+                    world.elected(this, myself.configEpoch());
+                }
             }
         });
     }

@@ -10,8 +10,10 @@ import io.cairn.server.cluster.bus.BusMessage;
 import io.cairn.server.command.CommandException;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
@@ -40,6 +42,7 @@ final class SimulatedWorld {
     private final PriorityQueue<Event> events = new PriorityQueue<>();
     private long nowMillis = 1_800_000_000_000L;
     private long numbers;
+    private final Map<Long, String> winners = new HashMap<>();
 
     /** Nodes reach each other if they are on one side. */
     int[] sides = new int[0];
@@ -57,6 +60,11 @@ final class SimulatedWorld {
 
     SimulatedWorld(Random random) {
         this.random = random;
+    }
+
+    /** Checks that no other node has won an election in the epoch. */
+    void elected(SimulatedNode node, long epoch) {
+        assertEquals(node.id(), winners.computeIfAbsent(epoch, each -> node.id()), "the winner of epoch " + epoch);
     }
 
     long nowMillis() {
@@ -113,6 +121,11 @@ final class SimulatedWorld {
 
     /** Makes the nodes, and a cluster of them. */
     void create(int primaries, int all) {
+        create(primaries, primaries, all);
+    }
+
+    /** Creates a cluster in which only the first {@code owners} primaries have slots. */
+    void create(int owners, int primaries, int all) {
         sides = new int[all];
         for (int i = 0; i < all; i++) {
             nodes.add(new SimulatedNode(this, i));
@@ -122,9 +135,9 @@ final class SimulatedWorld {
             int epoch = i + 1;
             run(1, () -> {}); // it reads its data, of which there is none
             run(node, operator -> operator.setConfigEpoch(epoch));
-            if (i < primaries) {
+            if (i < owners) {
                 BitSet slots = new BitSet();
-                slots.set(i * Topology.SLOTS / primaries, (i + 1) * Topology.SLOTS / primaries);
+                slots.set(i * Topology.SLOTS / owners, (i + 1) * Topology.SLOTS / owners);
                 run(node, operator -> operator.addSlots(slots));
             }
             SimulatedNode first = nodes.get(0);
@@ -238,7 +251,7 @@ final class SimulatedWorld {
                 @Override
                 public void send(BusMessage message) {
                     ends[end].sends(message);
-                    Connection.this.send(1 - end, message);
+                    Connection.this.send(1 - end, ends[end].onWire(message));
                 }
 
                 @Override

@@ -272,6 +272,7 @@ final class ClusterReplies {
         values.add("cluster_size", size);
         values.add("cluster_current_epoch", now.currentEpoch());
         values.add("cluster_my_epoch", epoch(now));
+        values.add("cluster_failover_voters", control.doMembersVote() ? "members" : "primaries");
         List<String> awaited = control.awaitedNodes();
         if (!awaited.isEmpty()) {
             values.add("cluster_failover_waiting_for", String.join(",", awaited));

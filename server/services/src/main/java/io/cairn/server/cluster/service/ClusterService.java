@@ -65,6 +65,11 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private static final long TICK_MILLIS = 100;
     private static final long DROP_PAUSE_MILLIS = 4;
     private static final long DROP_RETRY_MILLIS = 1_000;
+    private static final long QUORUM_POLL_MILLIS = 2;
+
+    /** How long a new primary holds writes, instead of refusing them, while its replicas connect. */
+    private static final long QUORUM_WAIT_MILLIS = 1_000;
+
     private static final long NEVER_MILLIS = Long.MAX_VALUE / 4;
 
     private final Configuration configuration;
@@ -81,6 +86,8 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private final AtomicLong roleChanges = new AtomicLong();
     private final CountDownLatch loading = new CountDownLatch(1);
     private volatile long startedMillis;
+    private boolean isHandingOver; // Confined to the cluster-role thread, like the next field.
+    private long quorumDeadlineMillis;
     private final ScheduledExecutorService role =
             new ScheduledThreadPoolExecutor(1, task -> new Thread(task, "cluster-role"));
 
@@ -141,6 +148,11 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     /** Returns the interface for cluster commands. */
     public ClusterControl control() {
         return control;
+    }
+
+    /** See {@link NodeControl#resign}. */
+    public boolean resign() {
+        return control.resign();
     }
 
     /** Starts listening on the cluster bus and connecting to known nodes. */
@@ -338,9 +350,26 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         run(() -> {
             if (change == roleChanges.get()) {
                 promote(replication.get(), promotion);
+                if (control.doMembersVote()) {
+                    quorumDeadlineMillis = nowMillis() + QUORUM_WAIT_MILLIS;
+                    updatePause();
+                }
                 done(promoted);
             }
         });
+    }
+
+    /** Pauses writes on both sides of a failover: until the former primary can redirect them, and the new one commit them. */
+    private void updatePause() {
+        boolean awaitsQuorum = quorumDeadlineMillis != 0
+                && nowMillis() < quorumDeadlineMillis
+                && engine.context().committed().lacksReplicas();
+        pause.changesRole(isHandingOver || awaitsQuorum);
+        if (awaitsQuorum) {
+            run(QUORUM_POLL_MILLIS, this::updatePause);
+        } else {
+            quorumDeadlineMillis = 0;
+        }
     }
 
     private static void promote(Replication node, Promotion promotion) {
@@ -412,7 +441,8 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     public void pause(Runnable paused) {
         run(() -> {
             replication.get().feeds().quiet(true); // Pings would move the offset that the replica must reach.
-            engine.context().exclusively(() -> pause.changesRole(true));
+            isHandingOver = true;
+            engine.context().exclusively(this::updatePause);
             done(paused);
         });
     }
@@ -420,7 +450,8 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     @Override
     public void resume() {
         run(() -> {
-            pause.changesRole(false);
+            isHandingOver = false;
+            updatePause();
             replication.get().feeds().quiet(false);
         });
     }

@@ -1,0 +1,149 @@
+package io.cairn.server.cluster.node;
+
+import io.cairn.replication.quorum.Membership;
+import io.cairn.replication.quorum.Quorum;
+import io.cairn.replication.quorum.Report;
+import io.cairn.server.cluster.NodeFlag;
+import io.cairn.server.cluster.bus.BusMessage.ShardState;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines who detects the failure of this shard's primary and elects its successor.
+ *
+ * <p>In Redis, the primaries with slots do. One or two of them have no majority without the failed one, so the members of
+ * the shard decide instead if it replicates synchronously, has at least three members, and all nodes support that.
+ *
+ * <p>Each node derives the rule from its own view, so two nodes can disagree while a shard is added or removed. That is
+ * safe: under both rules a candidate fences its shard, and the rules {@linkplain #nextEpoch use different epochs}.
+ *
+ * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
+ */
+final class Electorate {
+    /** The fewest voters that still have a majority when one of them has failed. */
+    static final int MIN_VOTERS = 3;
+
+    /** How long a member's request for a successor counts. It repeats the request on every tick. */
+    private static final long REQUEST_MILLIS = 1_000;
+
+    private final Members members;
+    private final NodePorts ports;
+
+    Electorate(Members members, NodePorts ports) {
+        this.members = members;
+        this.ports = ports;
+    }
+
+    /** Returns whether the members of this shard decide, rather than the primaries. */
+    boolean isByMembers() {
+        return !ids().isEmpty();
+    }
+
+    /** Returns the IDs of the members that decide, or an empty set if the primaries do. */
+    private Set<String> ids() {
+        Member primary = members.myPrimary();
+        if (primary == null
+                || !primary.isVoter()
+                || ports.isLoading()
+                || members.all().stream().filter(Member::isVoter).count() >= MIN_VOTERS
+                || members.all().stream().anyMatch(Member::isForeign)) {
+            return Set.of();
+        }
+        Membership newest = newestMembership();
+        return newest == null || !newest.isSynchronous()
+                ? Set.of()
+                : newest.quorums().stream()
+                        .map(Quorum::members)
+                        .filter(ids -> ids.size() >= MIN_VOTERS)
+                        .findFirst()
+                        .orElse(Set.of());
+    }
+
+    /** A replica may have missed the last change of the membership, and learns of it from the other replicas. */
+    private @Nullable Membership newestMembership() {
+        Report own = ports.report();
+        Membership newest = own.membership();
+        for (Member member : members.others()) {
+            ShardState state = member.state;
+            if (state != null
+                    && own.isSynchronous()
+                    && Objects.equals(state.report().group(), own.group())) {
+                Membership theirs = state.report().membership();
+                newest = theirs != null && theirs.isNewerThan(newest) ? theirs : newest;
+            }
+        }
+        return newest;
+    }
+
+    /** Returns the members that decide, without those that were forgotten or have moved to another shard. */
+    List<Member> voters() {
+        return known(ids());
+    }
+
+    private List<Member> known(Set<String> ids) {
+        String shard = members.myself().shard();
+        return members.all().stream()
+                .filter(member -> ids.contains(member.id()) && member.shard().equals(shard))
+                .toList();
+    }
+
+    /** Returns whether the members decide, and a majority of them satisfies the condition. */
+    boolean hasMajority(Predicate<Member> condition) {
+        Set<String> ids = ids();
+        return known(ids).stream().filter(condition).count() > ids.size() / 2;
+    }
+
+    /** Returns whether a member currently asks for a successor to this node's primary. This is its pre-vote. */
+    boolean seeksSuccessor(Member member) {
+        long now = ports.nowMillis();
+        return member == members.myself()
+                ? members.seeksSuccessor(now, ports.settings().timeoutMillis())
+                : member.seekingMillis != 0 && now - member.seekingMillis <= REQUEST_MILLIS;
+    }
+
+    /** Returns whether this replica and a majority of the members currently ask for a successor. */
+    boolean isSuccessorWanted() {
+        return seeksSuccessor(members.myself()) && hasMajority(this::seeksSuccessor);
+    }
+
+    /**
+     * Returns the primaries of other shards whose votes are needed in addition to those of the members. There are none
+     * unless slots are migrating: the successor must not claim a slot that another shard has just taken, nor miss one
+     * that its own has.
+     */
+    Collection<Member> witnesses(Member former) {
+        if (members.replicated.isEmpty() && !members.doubtful.intersects(former.slots)) {
+            return List.of();
+        }
+        return members.others().stream()
+                .filter(other -> other.isPrimary() && !other.shard().equals(former.shard()))
+                .filter(other -> other.isVoter() || !other.is(NodeFlag.NO_ADDRESS))
+                .collect(Collectors.toMap(
+                        Member::shard,
+                        other -> other,
+                        BinaryOperator.maxBy(Comparator.comparingLong(Member::configEpoch))))
+                .values();
+    }
+
+    /**
+     * Returns the epoch for an election in a synchronous shard. Electorates that have no voter in common must not elect
+     * in the same epoch, so the primaries use even epochs, and the members of the two shards alternate on the odd ones.
+     */
+    long nextEpoch() {
+        long next = members.currentEpoch() + 1;
+        if (!isByMembers()) {
+            return next + next % 2;
+        }
+        String shard = members.myself().shard();
+        boolean isSecond = members.all().stream()
+                .anyMatch(other -> other.isVoter() && other.shard().compareTo(shard) < 0);
+        return next + Math.floorMod((isSecond ? 3 : 1) - next, 4);
+    }
+}
