@@ -60,6 +60,16 @@ record LeaderHost(
     }
 
     @Override
+    public long pendingProbe() {
+        return offset().probes().pending();
+    }
+
+    @Override
+    public void confirmed(long probe) {
+        offset().probes().confirm(probe);
+    }
+
+    @Override
     public void available(boolean enough) {
         offset().available(enough);
     }

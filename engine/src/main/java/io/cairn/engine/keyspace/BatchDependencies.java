@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * keys depends on all writes. The ticket of a write in this batch is known only at the commit, so its clients are
  * collected until then.
  *
+ * <p>With {@code linearizable-reads}, every client that accesses data is collected too. If the batch writes, its commit
+ * proves that this node was still the primary after the requests arrived. Otherwise a {@linkplain ReadProbes probe} does.
+ *
  * <p>Nothing is tracked while no replicas are required.
  *
  * <p><i>Confined to the batch's thread.</i>
@@ -35,6 +38,7 @@ public final class BatchDependencies {
 
     private @Nullable Dependency client;
     private boolean hasReadKeyspace;
+    private long probe; // taken after the last command arrived, or 0 if reads need none
 
     BatchDependencies(CommittedOffset committed, MetaOverlay metas, BatchLayout layout) {
         this.committed = committed;
@@ -58,6 +62,9 @@ public final class BatchDependencies {
             dependOnBatch(previous);
         }
         client = committed.isActive() ? next : null;
+        if (client != null) {
+            probe = committed.probes().next();
+        }
         return previous;
     }
 
@@ -71,7 +78,7 @@ public final class BatchDependencies {
         if (isStream) {
             streamsOfUnit.add(hash);
         }
-        if (own != null && isModified(own) || isStream && changedStreams.contains(hash)) {
+        if (probe != 0 || own != null && isModified(own) || isStream && changedStreams.contains(hash)) {
             dependOnBatch(reader);
         }
         if (committed.hasPending()) {
@@ -89,6 +96,15 @@ public final class BatchDependencies {
         Dependency reader = client;
         if (reader != null) {
             reader.add(committed.ticketOf(LIBRARIES), committed);
+            accessesData();
+        }
+    }
+
+    /** Records that the reply to the current command is valid only on a current primary, even if it reads no key. */
+    void accessesData() {
+        Dependency accessor = client;
+        if (accessor != null && probe != 0) {
+            dependOnBatch(accessor);
         }
     }
 
@@ -128,6 +144,7 @@ public final class BatchDependencies {
             for (int i = 0; i < awaitingCommit.size(); i++) {
                 awaitingCommit.get(i).add(ticket, committed);
             }
+            awaitingCommit.clear();
         }
     }
 
@@ -159,6 +176,12 @@ public final class BatchDependencies {
 
     /** Ends the batch. The current client stays, because a command may commit and continue. */
     void clear() {
+        if (probe != 0 && !awaitingCommit.isEmpty()) {
+            for (int i = 0; i < awaitingCommit.size(); i++) {
+                awaitingCommit.get(i).addProbe(probe, committed.probes());
+            }
+            committed.probes().request(probe);
+        }
         awaitingCommit.clear();
         streamsOfUnit.clear();
         if (!changedStreams.isEmpty()) {

@@ -709,6 +709,9 @@ public final class CommandBatch {
      */
     public void beginUnit(boolean writes) {
         writing = writes;
+        if (writes) {
+            dependencies.accessesData();
+        }
         wants.beginUnit();
         if (log.effects() > 0) {
             throw new IllegalStateException("units cannot be nested");

@@ -49,6 +49,7 @@ public final class CommittedOffset {
 
     private final PendingKeys keys = new PendingKeys();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private final ReadProbes probes = new ReadProbes(this::isActive, this::notifyListeners);
     private boolean primary = true; // guarded by this
     private Tail tail = keyspace -> null; // guarded by this
     private long recorded; // the last ticket that the stream records as committed; guarded by this
@@ -174,7 +175,12 @@ public final class CommittedOffset {
         return active && !available;
     }
 
-    /** Registers a listener that is called when pending tickets may have been committed or abandoned. */
+    /** Returns the probes of {@code linearizable-reads}. */
+    public ReadProbes probes() {
+        return probes;
+    }
+
+    /** Registers a listener that is called when pending tickets or probes may have been committed or abandoned. */
     public void listen(Runnable listener) {
         listeners.add(listener);
     }
@@ -184,7 +190,7 @@ public final class CommittedOffset {
     }
 
     /**
-     * Abandons the pending writes after a change of the role or the keyspace. On a primary, the tail of the WAL
+     * Abandons the pending writes and probes after a change of the role or the keyspace. On a primary, the tail of the WAL
      * is pending until replicas confirm it. No batch may be in progress.
      */
     void restart(boolean isPrimary, @Nullable Keyspace keyspace) {
@@ -196,6 +202,7 @@ public final class CommittedOffset {
 
     void restart(boolean isPrimary, long end, Supplier<int @Nullable []> tailHashes) {
         synchronized (this) {
+            probes.abandon();
             if (hasPending()) {
                 abandoned = new Abandoned(committed, latest, abandoned.upTo());
                 committed = latest;

@@ -4,12 +4,13 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The {@linkplain CommittedOffset ticket} of the last write that a client has made or seen. The client's output is held
- * until that write is committed.
+ * until that write is committed and, with {@code linearizable-reads}, until a {@linkplain ReadProbes probe} is confirmed.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Dependency {
     private final AtomicLong ticket = new AtomicLong();
+    private final AtomicLong probe = new AtomicLong();
 
     /** Creates a dependency on nothing. */
     public Dependency() {}
@@ -23,6 +24,16 @@ public final class Dependency {
                 return;
             }
         }
+    }
+
+    /** Adds a probe. An abandoned one takes precedence, like an abandoned ticket. */
+    void addProbe(long other, ReadProbes probes) {
+        probe.updateAndGet(own -> probes.isAbandoned(own) ? own : Math.max(own, other));
+    }
+
+    /** Removes and returns the probe, or 0. All of the client's output that is not yet sent must wait for it. */
+    public long takeProbe() {
+        return probe.get() == 0 ? 0 : probe.getAndSet(0);
     }
 
     /** Returns the ticket, or 0 if it is known to be committed. */

@@ -73,6 +73,40 @@ final class CommittedOffsetTest {
     }
 
     @Test
+    void confirmsOnlyTheReadsThatPrecedeAProbe() {
+        ReadProbes probes = committed.probes();
+        assertEquals(0, probes.next());
+        probes.enable(true);
+        Confirmation early = Confirmation.of(0, probes.next());
+        probes.request(early.probe());
+        long sent = probes.pending();
+        Confirmation late = Confirmation.of(0, probes.next());
+        probes.request(late.probe());
+        probes.confirm(sent);
+        assertTrue(early.isComplete(committed));
+        assertFalse(late.isComplete(committed));
+    }
+
+    @Test
+    void aProbeOfALaterHistoryDoesNotConfirmAnEarlierRead() {
+        ReadProbes probes = committed.probes();
+        probes.enable(true);
+        Dependency client = new Dependency();
+        client.addProbe(probes.next(), probes);
+        committed.restart(false, 0, () -> null);
+        committed.restart(true, 0, () -> null);
+        assertEquals(0, probes.pending());
+        Confirmation later = Confirmation.of(0, probes.next());
+        client.addProbe(later.probe(), probes);
+        probes.request(later.probe());
+        probes.confirm(probes.pending());
+        assertTrue(later.isComplete(committed));
+        Confirmation both = Confirmation.of(0, client.takeProbe());
+        assertTrue(both.isAbandoned(committed));
+        assertFalse(both.isComplete(committed));
+    }
+
+    @Test
     void treatsAnUnknownTailAsPending() {
         committed.restart(true, 1000, () -> null);
         committed.advance(999);

@@ -44,5 +44,14 @@ public final class Capabilities {
      */
     public static final String SNAPSHOT_CHUNKS = "snapshot-chunks";
 
+    /**
+     * The replica accepts the message {@link #PROBE} in the stream, and echoes its number with {@code REPLCONF PROBED}
+     * while it acknowledges the primary.
+     */
+    public static final String READ_PROBES = "read-probes";
+
+    /** The start of a probe, which its number follows. */
+    public static final String PROBE = "PROBE ";
+
     private Capabilities() {}
 }

@@ -1,5 +1,7 @@
 package io.cairn.replication.primary;
 
+import io.cairn.engine.keyspace.ReadProbes;
+import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Follower;
@@ -11,10 +13,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The failover protocol on a primary's connection to a Cairn replica. It passes the replica's messages to the
- * {@link Leader}, and inserts the leader's announcements into the stream.
+ * {@link Leader}, and inserts the leader's announcements and the {@link ReadProbes} into the stream.
  *
  * <p>An announcement is sent at the position that was the end of the WAL when it was picked up. That is between two
- * commands, and after everything that was committed before the announcement.
+ * commands, and after everything that was committed before the announcement. A probe waits for such a position
+ * too, and then carries the highest pending number.
  *
  * <p>Any thread may call {@link #eligibility} and {@link #logged}.
  *
@@ -25,11 +28,16 @@ public final class FeedQuorum {
     private final Follower follower;
     private final PeerChannel peer;
     private final Wal wal;
+    private final @Nullable ReadProbes probes;
     private @Nullable Report announcement; // the last one that was picked up
     private long duePosition = -1; // where it is to be sent, or -1 if it has been
     private boolean isCaughtUp;
+    private long probePosition = -1; // where a probe is to be sent, or -1 if none is
+    private long sentProbe;
 
-    FeedQuorum(Leader leader, Greeting greeting, PeerChannel peer, Wal wal) {
+    /** @param probes null if the replica does not support probes */
+    FeedQuorum(Leader leader, Greeting greeting, PeerChannel peer, Wal wal, @Nullable ReadProbes probes) {
+        this.probes = probes;
         this.leader = leader;
         this.follower = leader.attach(greeting);
         this.peer = peer;
@@ -52,6 +60,18 @@ public final class FeedQuorum {
     }
 
     /**
+     * Handles {@code REPLCONF PROBED number}.
+     *
+     * @throws IllegalArgumentException if that probe has not been sent
+     */
+    public void onProbed(long number) {
+        if (number <= 0 || number > sentProbe) {
+            throw new IllegalArgumentException("probe " + number + " has not been sent; the last one is " + sentProbe);
+        }
+        leader.probed(follower, number);
+    }
+
+    /**
      * Handles {@code REPLCONF REPORT report}.
      *
      * @throws IllegalArgumentException if the report is invalid
@@ -64,8 +84,12 @@ public final class FeedQuorum {
         follower.heard(nowMillis);
     }
 
-    /** Sends an announcement that is due at a position, and returns how many bytes may be sent from there. */
+    /** Sends the messages that are due at a position, and returns how many bytes may be sent from there. */
     long advanceTo(long position) {
+        return Math.min(announce(position), probe(position));
+    }
+
+    private long announce(long position) {
         while (true) {
             if (duePosition < 0) {
                 Report latest = leader.announcement();
@@ -79,7 +103,7 @@ public final class FeedQuorum {
                 return duePosition - position;
             }
             duePosition = -1;
-            if (announcement != null && follower.report().eligibility() != Eligibility.NO_WAL) {
+            if (announcement != null && acceptsMessages()) {
                 peer.send("+" + announcement.encode() + "\r\n");
             }
             if (!isCaughtUp) {
@@ -87,6 +111,29 @@ public final class FeedQuorum {
                 leader.caughtUp(follower);
             }
         }
+    }
+
+    private long probe(long position) {
+        long number = probes == null ? 0 : probes.pending();
+        if (probes == null || number <= sentProbe || announcement == null || !acceptsMessages()) {
+            probePosition = -1;
+            return Long.MAX_VALUE;
+        }
+        if (probePosition < 0) {
+            probePosition = wal.end();
+        }
+        if (position < probePosition) {
+            return probePosition - position;
+        }
+        probePosition = -1;
+        sentProbe = number;
+        probes.countSent();
+        peer.send("+" + Capabilities.PROBE + number + "\r\n");
+        return Long.MAX_VALUE;
+    }
+
+    private boolean acceptsMessages() {
+        return follower.report().eligibility() != Eligibility.NO_WAL;
     }
 
     void close() {

@@ -93,6 +93,7 @@ public final class ReplicaFeeds {
     /** Lets the replicas that connect from now on take part in the failover protocol. */
     public void reportTo(Leader primary) {
         leader = primary;
+        engine.context().committed().probes().sendWith(this::wakeAll);
     }
 
     /** Makes the senders of snapshots slow down while the condition holds. */
@@ -239,7 +240,12 @@ public final class ReplicaFeeds {
         }
         Leader.Phase phase = primary.phase();
         if (phase == Leader.Phase.LEADING) {
-            feed.quorum(new FeedQuorum(primary, greeting, feed.peer(), wal));
+            feed.quorum(new FeedQuorum(
+                    primary,
+                    greeting,
+                    feed.peer(),
+                    wal,
+                    feed.hello().readProbes() ? engine.context().committed().probes() : null));
         }
         return phase == Leader.Phase.LEADING || phase == Leader.Phase.STOPPED;
     }

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param ids further replication ids under which its position is valid, besides the one in PSYNC (capa
  *     {@link Capabilities#ID})
  * @param backupFollower whether it announced capa {@link Capabilities#BACKUP_FOLLOWER}
+ * @param readProbes whether it announced capa {@link Capabilities#READ_PROBES}
  * @param greeting its greeting in the failover protocol (capa {@link Capabilities#QUORUM}), or null
  * @param chunks what follows the name of capa {@link Capabilities#SNAPSHOT_CHUNKS}, or null if it was not announced
  */
@@ -39,6 +40,7 @@ public record ReplicaHello(
         boolean formerIds,
         List<String> ids,
         boolean backupFollower,
+        boolean readProbes,
         @Nullable Greeting greeting,
         @Nullable String chunks) {
     /** What a snapshot contains (rdb-filter-only). */
@@ -50,7 +52,7 @@ public record ReplicaHello(
 
     /** The defaults for a replica that announced nothing. */
     public static final ReplicaHello NONE = new ReplicaHello(
-            0, null, false, false, false, Contents.ALL, RdbDialect.COMMON, false, List.of(), false, null, null);
+            0, null, false, false, false, Contents.ALL, RdbDialect.COMMON, false, List.of(), false, false, null, null);
 
     /** Makes a defensive copy of the ids. */
     public ReplicaHello {
@@ -85,6 +87,7 @@ public record ReplicaHello(
                 formerIds,
                 ids,
                 backupFollower,
+                readProbes,
                 sent,
                 chunks);
     }
@@ -92,7 +95,19 @@ public record ReplicaHello(
     /** Returns a copy with the given port. */
     public ReplicaHello withPort(int port) {
         return new ReplicaHello(
-                port, ip, eof, psync2, rdbOnly, contents, dialect, formerIds, ids, backupFollower, greeting, chunks);
+                port,
+                ip,
+                eof,
+                psync2,
+                rdbOnly,
+                contents,
+                dialect,
+                formerIds,
+                ids,
+                backupFollower,
+                readProbes,
+                greeting,
+                chunks);
     }
 
     /** Returns a copy with the given address. */
@@ -108,6 +123,7 @@ public record ReplicaHello(
                 formerIds,
                 ids,
                 backupFollower,
+                readProbes,
                 greeting,
                 chunks);
     }
@@ -132,6 +148,7 @@ public record ReplicaHello(
                 formerIds || known.equals(Capabilities.FORMER_IDS),
                 all,
                 backupFollower || known.equals(Capabilities.BACKUP_FOLLOWER),
+                readProbes || known.equals(Capabilities.READ_PROBES),
                 greeting,
                 isChunks ? known.substring(Capabilities.SNAPSHOT_CHUNKS.length()) : chunks);
     }
@@ -150,6 +167,7 @@ public record ReplicaHello(
                 formerIds,
                 ids,
                 backupFollower,
+                readProbes,
                 greeting,
                 chunks);
     }
@@ -180,6 +198,7 @@ public record ReplicaHello(
                 formerIds,
                 ids,
                 backupFollower,
+                readProbes,
                 greeting,
                 chunks);
     }
@@ -202,6 +221,7 @@ public record ReplicaHello(
                         formerIds,
                         ids,
                         backupFollower,
+                        readProbes,
                         greeting,
                         chunks);
     }
@@ -219,6 +239,7 @@ public record ReplicaHello(
                 formerIds,
                 ids,
                 backupFollower,
+                readProbes,
                 greeting,
                 chunks);
     }

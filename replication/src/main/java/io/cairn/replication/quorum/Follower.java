@@ -13,6 +13,7 @@ public final class Follower {
     private volatile Report report;
     private volatile long logged = -1;
     private volatile long heardMillis;
+    private long probed;
     private boolean isCaughtUp;
 
     Follower(Greeting greeting, long nowMillis) {
@@ -60,6 +61,15 @@ public final class Follower {
 
     void log(long offset) {
         logged = Math.max(logged, offset);
+    }
+
+    /** The highest probe that the replica has echoed on this connection, or 0. */
+    long probed() {
+        return probed;
+    }
+
+    void echo(long probe) {
+        probed = Math.max(probed, probe);
     }
 
     long heardMillis() {

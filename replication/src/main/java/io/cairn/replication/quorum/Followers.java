@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /**
  * The connected replicas of a primary, and the commit rule.
@@ -96,25 +97,38 @@ final class Followers {
      * @param own the offset that the primary itself may confirm
      */
     long committed(Membership membership, int acks, long own) {
-        Epoch epoch = membership.epoch();
-        long committed = own;
-        for (Quorum quorum : membership.quorums()) {
-            committed =
-                    Math.min(committed, quorum.reached(node -> node.equals(epoch.node()) ? own : logged(node, epoch)));
-        }
-        Quorum current = membership.current();
-        return current.writeSize() > acks ? committed : -1;
+        return reached(membership, acks, own, Follower::logged);
     }
 
-    private long logged(String node, Epoch epoch) {
-        long logged = -1;
+    /**
+     * The highest probe that the nodes of a commit have echoed, or a number below 1 if there is none.
+     *
+     * @param own the probe that the primary itself may confirm, or -1
+     */
+    long probed(Membership membership, int acks, long own) {
+        return reached(membership, acks, own, Follower::probed);
+    }
+
+    private long reached(Membership membership, int acks, long own, ToLongFunction<Follower> progress) {
+        Epoch epoch = membership.epoch();
+        long reached = own;
+        for (Quorum quorum : membership.quorums()) {
+            reached = Math.min(
+                    reached, quorum.reached(node -> node.equals(epoch.node()) ? own : progress(node, epoch, progress)));
+        }
+        Quorum current = membership.current();
+        return current.writeSize() > acks ? reached : -1;
+    }
+
+    private long progress(String node, Epoch epoch, ToLongFunction<Follower> progress) {
+        long highest = -1;
         for (Follower follower : all) {
             if (follower.node().equals(node)
                     && follower.confirmsIn(epoch)
                     && follower.report().isMember()) {
-                logged = Math.max(logged, follower.logged());
+                highest = Math.max(highest, progress.applyAsLong(follower));
             }
         }
-        return logged;
+        return highest;
     }
 }

@@ -67,6 +67,14 @@ public final class Leader {
         /** The WAL is committed up to an offset. */
         void committed(long offset);
 
+        /** The highest probe that a read waits for, or 0 if there is none. */
+        default long pendingProbe() {
+            return 0;
+        }
+
+        /** No later epoch had been won when a probe was requested. */
+        default void confirmed(long probe) {}
+
         /** Reports whether enough replicas are present to commit a new write. */
         void available(boolean enough);
 
@@ -415,6 +423,12 @@ public final class Leader {
         }
     }
 
+    /** Handles a replica's echo of a probe. */
+    public synchronized void probed(Follower follower, long probe) {
+        follower.echo(probe);
+        confirmProbe();
+    }
+
     /** Called when a replica's connection has been closed. */
     public synchronized void detach(Follower follower) {
         followers.remove(follower);
@@ -518,6 +532,7 @@ public final class Leader {
         }
         publish();
         commit();
+        confirmProbe();
     }
 
     private void elect(HandshakeReports running) {
@@ -689,6 +704,17 @@ public final class Leader {
             if (isUnassigned()) {
                 host.committed(offset);
             } // checked after reading the offset, so it covers no key
+        }
+    }
+
+    /** A probe is confirmed like a write that has no bytes. */
+    private void confirmProbe() {
+        long probe = host.pendingProbe(); // read before this node's fence
+        Membership now = membership;
+        if (probe > 0 && now != null) {
+            host.confirmed(followers.probed(now, acks, voter.acknowledgeable(now.epoch()) < 0 ? -1 : probe));
+        } else if (probe > 0 && isUnassigned()) {
+            host.confirmed(probe);
         }
     }
 

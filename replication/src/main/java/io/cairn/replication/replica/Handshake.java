@@ -217,6 +217,8 @@ final class Handshake {
                 "capa",
                 Capabilities.NACKED_ENTRIES,
                 "capa",
+                Capabilities.READ_PROBES,
+                "capa",
                 Capabilities.FORMER_IDS);
         if (settings.backupFollower()) {
             replconf(messages, "capa", Capabilities.BACKUP_FOLLOWER);

@@ -2,6 +2,7 @@ package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.resp.ProtocolException;
+import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Greeting;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The failover protocol on a replica's link. It asks the {@link Voter} whether to follow the other node, adopts that
- * node's announcements, and confirms bytes as soon as they are logged.
+ * node's announcements, confirms bytes as soon as they are logged, and echoes probes.
  *
  * <p><i>Confined to the link thread</i>, except for {@link #source} and {@link #refusal}.
  */
@@ -32,6 +33,7 @@ final class LinkQuorum {
     private @Nullable Epoch epoch; // adopted on this connection
     private @Nullable Report reported;
     private long confirmed;
+    private long probe; // received on this connection and not yet echoed, or 0
 
     /** @param donor if this node is a candidate that fetches a WAL, the report of the node that has it */
     LinkQuorum(Engine engine, Voter voter, String host, int port, @Nullable Report donor) {
@@ -100,7 +102,7 @@ final class LinkQuorum {
         }
     }
 
-    /** Called when the stream begins. Returns whether it may contain announcements. */
+    /** Called when the stream begins. Returns whether it may contain announcements and probes. */
     boolean online(@Nullable PeerChannel opened) {
         channel = source == null || donor != null ? null : opened;
         return channel != null;
@@ -109,14 +111,27 @@ final class LinkQuorum {
     void disconnected() {
         channel = null;
         epoch = null;
+        probe = 0;
         if (syncs != null) {
             syncs.close();
             syncs = null;
         }
     }
 
-    /** Handles an announcement. Everything before it in the stream must be in the WAL. */
-    void announced(String text) {
+    /** Handles an announcement or a probe. Everything before it in the stream must be in the WAL. */
+    void received(String text) {
+        if (!text.startsWith(Capabilities.PROBE)) {
+            announced(text);
+            return;
+        }
+        try {
+            probe = Long.parseLong(text.substring(Capabilities.PROBE.length()));
+        } catch (NumberFormatException e) {
+            throw new ProtocolException("invalid probe: " + e.getMessage());
+        }
+    }
+
+    private void announced(String text) {
         Report primary;
         try {
             primary = Report.parse(text);
@@ -151,7 +166,7 @@ final class LinkQuorum {
         confirm();
     }
 
-    /** Confirms the bytes that were logged since the last call. */
+    /** Confirms the bytes that were logged since the last call, and echoes the last probe. */
     void confirm() {
         PeerChannel open = channel;
         if (epoch == null || open == null) {
@@ -161,6 +176,10 @@ final class LinkQuorum {
         if (offset > confirmed) {
             confirmed = offset;
             open.send(Handshake.command("REPLCONF", "LOGGED", Long.toString(offset)));
+        }
+        if (probe > 0 && offset >= 0) {
+            open.send(Handshake.command("REPLCONF", "PROBED", Long.toString(probe)));
+            probe = 0;
         }
     }
 }

@@ -23,7 +23,7 @@ interface LinkStream {
      * @param isCurrent whether this connection may still modify the keyspace; called while neither the role nor the
      *     keyspace can change
      * @param acknowledge sends an offset to the primary; used only without a WAL, since the applier does this otherwise
-     * @param messages receives the primary's announcements, or null if it sends none
+     * @param messages receives the primary's announcements and probes, or null if it sends none
      */
     static LinkStream open(
             LinkContext context,

@@ -626,7 +626,7 @@ public final class ReplicaLink {
                 context,
                 () -> current == attempt && isFollowed(),
                 this::acknowledge,
-                quorum.online(channel) ? quorum::announced : null);
+                quorum.online(channel) ? quorum::received : null);
         state(LinkState.CONNECTED, reason);
         acknowledge(engine.applied());
     }

@@ -20,6 +20,8 @@ class LeaderTest {
     private static final class Node implements LocalNode, Leader.Host {
         long millis;
         long committed = -1;
+        long pendingProbe;
+        long confirmed;
         boolean isAvailable;
         boolean isEmpty;
         int required;
@@ -100,6 +102,16 @@ class LeaderTest {
         }
 
         @Override
+        public long pendingProbe() {
+            return pendingProbe;
+        }
+
+        @Override
+        public void confirmed(long probe) {
+            confirmed = Math.max(confirmed, probe);
+        }
+
+        @Override
         public void available(boolean enough) {
             isAvailable = enough;
         }
@@ -162,6 +174,31 @@ class LeaderTest {
         connect("c", 70);
         assertEquals(70, node.committed);
         assertTrue(node.isAvailable);
+    }
+
+    @Test
+    void confirmsAProbeWithBothQuorumsOfAChange() {
+        start(1, "g 1:a 1:a/2/1:a,c/1:a,b - 0 -");
+        Follower leaving = leader.attach(Greeting.parse("redirected b g 1:a 1:a/1/1:a,b 100 0 eligible run"));
+        leader.logged(leaving, 100);
+        Follower joining = connect("c", 100);
+        node.pendingProbe = 5;
+        leader.probed(joining, 5);
+        assertEquals(0, node.confirmed);
+        leader.probed(leaving, 4);
+        assertEquals(4, node.confirmed);
+    }
+
+    @Test
+    void confirmsNoProbeWithANonMemberOrAfterItsOwnFence() {
+        start(1, "g 1:a 1:a/1/1:a,b - 0 -");
+        Follower member = connect("b", 100);
+        node.pendingProbe = 1;
+        leader.probed(connect("c", 100), 1);
+        assertEquals(0, node.confirmed);
+        voter.fence(Epoch.parse("2:b"));
+        leader.probed(member, 1);
+        assertEquals(0, node.confirmed);
     }
 
     @Test

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 
 /**
  * A connection between two nodes: what one end sends arrives at the other in order, in pieces, after a while; a cut loses
- * what is on its way.
+ * what is on its way. A partition delays the data, and also the news that one end has been closed.
  *
  * <p><i>Confined to the scheduler's thread</i>, but for what {@link PeerChannel} lets any thread call.
  */
@@ -31,6 +31,7 @@ final class Pipe {
         private End other;
         private ByteBuffer unread = ByteBuffer.allocate(0);
         private boolean reading = true;
+        private boolean isClosed; // only this end, during a partition
         private long arrivesMillis;
         private int onTheirWay;
 
@@ -53,7 +54,9 @@ final class Pipe {
                 onTheirWay -= copy.length;
                 if (open) {
                     other.arrived(copy);
-                    receiver.writable();
+                    if (!isClosed && !world.isPaused(node)) {
+                        receiver.writable();
+                    }
                 }
             });
         }
@@ -81,6 +84,9 @@ final class Pipe {
         }
 
         private void deliver() {
+            if (isClosed || !world.delivers(other.node, node)) {
+                return;
+            }
             while (open && reading && unread.hasRemaining()) {
                 int piece = 1 + world.random().nextInt(Math.min(unread.remaining(), 4096));
                 ByteBuffer part = unread.slice(unread.position(), piece);
@@ -107,7 +113,20 @@ final class Pipe {
 
         @Override
         public void close() {
-            world.post(Pipe.this::cut);
+            world.post(() -> {
+                if (world.delivers(node, other.node)) {
+                    cut();
+                } else if (open) {
+                    closeThisEnd();
+                }
+            });
+        }
+
+        private void closeThisEnd() {
+            if (!isClosed) {
+                isClosed = true;
+                world.post(receiver::closed);
+            }
         }
 
         @Override
@@ -150,11 +169,20 @@ final class Pipe {
         return client.node == node || server.node == node;
     }
 
+    /** Delivers what a partition has delayed. */
+    void retransmit() {
+        client.deliver();
+        server.deliver();
+        if (client.isClosed || server.isClosed) {
+            cut();
+        }
+    }
+
     void cut() {
         if (open) {
             open = false;
-            world.post(client.receiver::closed);
-            world.post(server.receiver::closed);
+            client.closeThisEnd();
+            server.closeThisEnd();
         }
     }
 }

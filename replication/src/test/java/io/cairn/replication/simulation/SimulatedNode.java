@@ -163,7 +163,7 @@ final class SimulatedNode {
             of.applier().runOnce(applyBytesPerSecond / 20);
             world.after(Math.max(5, (of.applied() - before) * 1000 / applyBytesPerSecond), () -> apply(of));
         } else if (up && of == engine) {
-            if (!stalled) {
+            if (!stalled && !world.isPaused(this)) {
                 of.applier().runOnce(1 + world.random().nextInt(5_000));
             }
             boolean pauses = world.random().nextInt(50) == 0;
@@ -193,8 +193,10 @@ final class SimulatedNode {
     private void tick(Replication ticked) {
         if (up && ticked == replication) {
             clock.stepWallSometimes(clockSteps, 20);
-            ticked.tick();
-            keepEarlierRows();
+            if (!world.isPaused(this)) {
+                ticked.tick();
+                keepEarlierRows();
+            }
             world.after(100, () -> tick(ticked));
         }
     }
@@ -275,6 +277,10 @@ final class SimulatedNode {
 
     Engine engine() {
         return engine;
+    }
+
+    CommandBatch batch() {
+        return batch;
     }
 
     boolean isPrimary() {
@@ -457,6 +463,8 @@ final class SimulatedNode {
                 hello = hello.withGreeting(greeting);
                 Greeting own = replication.greet(greeting, new Address(end.remoteHost(), hello.listeningPort()));
                 reply("+" + Capabilities.QUORUM_REPLY + own.encode() + "\r\n");
+            } else if (option.equals("PROBED")) {
+                Objects.requireNonNull(feed.quorum()).onProbed(Long.parseLong(first));
             } else if (option.equals("LOGGED") || option.equals("REPORT")) {
                 FeedQuorum quorum = feed.quorum();
                 if (quorum != null && option.equals("LOGGED")) {

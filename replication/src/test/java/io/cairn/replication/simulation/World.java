@@ -2,10 +2,12 @@ package io.cairn.replication.simulation;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -34,6 +36,8 @@ final class World {
     private final AtomicLong clock = new AtomicLong(1_700_000_000_000L);
     private final Map<Integer, SimulatedNode> listening = new HashMap<>();
     private final List<Pipe> pipes = new ArrayList<>();
+    private final Set<List<SimulatedNode>> blocked = new HashSet<>(); // sender and receiver
+    private final Set<SimulatedNode> paused = new HashSet<>();
     private long order;
 
     World(Random random) {
@@ -104,6 +108,32 @@ final class World {
             }
         }
         settle();
+    }
+
+    /** Delays everything that one node sends to another until {@link #heal}. */
+    void block(SimulatedNode from, SimulatedNode to) {
+        blocked.add(List.of(from, to));
+    }
+
+    /** Stops a node's timers and input until {@link #heal}, as SIGSTOP does. */
+    void pause(SimulatedNode node) {
+        paused.add(node);
+    }
+
+    boolean isPaused(SimulatedNode node) {
+        return paused.contains(node);
+    }
+
+    boolean delivers(SimulatedNode from, SimulatedNode to) {
+        return !isPaused(to) && !blocked.contains(List.of(from, to));
+    }
+
+    /** Ends all partitions and pauses. What they have delayed arrives within the next 100 ms. */
+    void heal() {
+        blocked.clear();
+        paused.clear();
+        pipes.removeIf(pipe -> !pipe.isOpen());
+        pipes.forEach(pipe -> after(random.nextInt(100), pipe::retransmit));
     }
 
     /** Lets time pass, with everything that happens meanwhile. */

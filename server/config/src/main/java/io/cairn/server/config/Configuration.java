@@ -83,6 +83,9 @@ public final class Configuration {
         if (text(Directives.ENGINE).equals("rocksdb") && number(Directives.MAXMEMORY) > 0) {
             lines.add("maxmemory only sizes the caches with engine rocksdb: no key is evicted and no write is refused");
         }
+        if (isYes(Directives.LINEARIZABLE_READS) && number(Directives.MIN_REPLICAS_TO_ACK) == 0) {
+            lines.add("linearizable-reads has no effect while min-replicas-to-ack is 0: set it to 1 or more");
+        }
         for (Directive directive : RedisDirectives.ALL) {
             if (!directive.effect().isEmpty() && !text(directive).equalsIgnoreCase(directive.defaultValue())) {
                 lines.add(directive.name() + " has no effect: " + directive.effect());

@@ -358,6 +358,10 @@ public final class Directives {
             .directive(Kind.INTEGER, "min-replicas-ack-timeout", "10000")
             .range(1, MAX_INT)
             .doc("Milliseconds that a reply waits for min-replicas-to-ack replicas before its connection is closed.");
+    public static final Directive LINEARIZABLE_READS = REPLICATION
+            .directive(Kind.YES_NO, "linearizable-reads", "no")
+            .doc(
+                    "With min-replicas-to-ack, a primary answers a read only after replicas have confirmed that it is still the primary, and a replica only after READONLY.");
     public static final Directive MIN_REPLICAS_APPLY_LAG = REPLICATION
             .directive(Kind.INTEGER, "min-replicas-max-apply-lag", "5000")
             .range(0, MAX_INT)

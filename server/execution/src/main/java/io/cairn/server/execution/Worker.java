@@ -65,6 +65,8 @@ public final class Worker implements Committer {
 
     private static final Logger LOG = LoggerFactory.getLogger(Worker.class);
     static final String READ_ONLY = "READONLY You can't write against a read only replica.";
+    private static final String NOT_LINEARIZABLE =
+            "READONLY You can't read from a replica with linearizable-reads. Send READONLY to accept stale data.";
     private static final long YOUNG_NANOS = 200_000;
 
     private final CommandBatch batch;
@@ -337,7 +339,19 @@ public final class Worker implements Committer {
         String reason = requirements.writes(session, entry)
                 ? READ_ONLY // the node has become a replica since admission
                 : requirements.needsFreshData(session, entry) ? transactions.refusesStale() : null;
+        if (reason == null && needsPrimary(session, entry)) {
+            reason = NOT_LINEARIZABLE;
+        }
         return reason == null ? null : refuse(session, entry, reason);
+    }
+
+    /** A client does not notice that its primary has become a replica, so it must ask for the stale data of one. */
+    private boolean needsPrimary(Session session, CommandTable.Entry entry) {
+        CommittedOffset committed = batch.context().committed();
+        return committed.probes().isEnabled()
+                && committed.required() > 0
+                && !session.slots().isReadOnly()
+                && (transactions.any(session, entry, Flag.READONLY) || requirements.runsScript(session, entry));
     }
 
     /** Rejects an admitted command and returns the reply. Rejecting EXEC ends the transaction. */

@@ -1,10 +1,13 @@
 package io.cairn.server.net;
 
 import io.cairn.engine.keyspace.CommittedOffset;
+import io.cairn.engine.keyspace.Confirmation;
+import io.cairn.engine.keyspace.Dependency;
 import io.cairn.server.resp.ReplyBuffer;
 import io.cairn.server.stats.Counters;
 import io.netty.channel.EventLoop;
 import java.util.ArrayDeque;
+import java.util.Locale;
 import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -14,11 +17,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Holds the output of an event loop's connections until replicas have confirmed the writes that it depends on
- * ({@code min-replicas-to-ack}). Each connection waits separately, in its own {@link UnconfirmedOutput}.
+ * ({@code min-replicas-to-ack}) and its probe ({@code linearizable-reads}). Each connection waits separately, in its own {@link UnconfirmedOutput}.
  *
  * <pre>
- *   held --ticket committed--> sent
- *       \--ticket abandoned, or timeout--> connection closed
+ *   held --ticket and probe confirmed--> sent
+ *       \--either abandoned, or timeout--> connection closed
  * </pre>
  *
  * <p><i>Confined to the event loop thread</i>, except for {@link #wake}.
@@ -41,17 +44,19 @@ final class ReplicaWait {
         committed.listen(this::wake);
     }
 
-    /** Returns the ticket that the output of the current batch must wait for, or 0. */
-    long ticketOf(ReplyQueue queue) {
-        return queue.writtenBytes() == 0
-                ? 0
-                : queue.owner().session().dependency().unconfirmed(committed);
+    /**
+     * Returns what the output of the current batch must wait for. Empty output waits for a probe too, because the reply
+     * of a command that has blocked or runs on another thread follows it.
+     */
+    Confirmation takeConfirmation(ReplyQueue queue) {
+        Dependency client = queue.owner().session().dependency();
+        return Confirmation.of(queue.writtenBytes() == 0 ? 0 : client.unconfirmed(committed), client.takeProbe());
     }
 
-    /** Sends the result of {@link ReplyQueue#takeOut} once its ticket is committed and all earlier output is sent. */
-    void send(ReplyQueue queue, long ticket, Queue<ReplyBuffer.Chunk> chunks) {
+    /** Sends the result of {@link ReplyQueue#takeOut} once it is confirmed and all earlier output is sent. */
+    void send(ReplyQueue queue, Confirmation confirmation, Queue<ReplyBuffer.Chunk> chunks) {
         UnconfirmedOutput output = queue.unconfirmed();
-        if (output.isEmpty() && !committed.isPending(ticket) && !committed.isAbandoned(ticket)) {
+        if (output.isEmpty() && confirmation.isComplete(committed)) {
             sendNow(queue, chunks);
             return;
         }
@@ -63,12 +68,12 @@ final class ReplicaWait {
             waiting.add(queue);
             counters.clientsWaitingForReplicas.increment();
         }
-        output.add(ticket, chunks, counters.clock.monotonicNanos());
+        output.add(confirmation, chunks, counters.clock.monotonicNanos());
         queue.owner().held();
         if (!hasWaiting) {
             hasWaiting = true;
         }
-        if (!committed.isPending(output.firstTicket())) {
+        if (output.first().isComplete(committed) || output.first().isAbandoned(committed)) {
             wake(); // the notification may have come before the flag was set
         }
     }
@@ -97,10 +102,10 @@ final class ReplicaWait {
             ReplyQueue queue = waiting.remove();
             UnconfirmedOutput output = queue.unconfirmed();
             boolean hasSent = sendCommitted(queue, nowNanos);
-            if (!output.isEmpty() && committed.isAbandoned(output.firstTicket())) {
-                close(queue, "the replication history changed before replicas confirmed a write");
+            if (!output.isEmpty() && output.first().isAbandoned(committed)) {
+                close(queue, "the replication history changed before replicas confirmed %s");
             } else if (!output.isEmpty() && nowNanos - output.firstNanos() > timeoutNanos) {
-                close(queue, "replicas did not confirm a write in time (min-replicas-ack-timeout)");
+                close(queue, "replicas did not confirm %s in time (min-replicas-ack-timeout)");
             }
             if (output.isEmpty()) {
                 counters.clientsWaitingForReplicas.decrement();
@@ -119,11 +124,11 @@ final class ReplicaWait {
     private boolean sendCommitted(ReplyQueue queue, long nowNanos) {
         UnconfirmedOutput output = queue.unconfirmed();
         boolean hasSent = false;
-        while (!output.isEmpty()
-                && !committed.isPending(output.firstTicket())
-                && !committed.isAbandoned(output.firstTicket())) {
-            counters.replicaAckWaits.increment();
-            counters.replicaAckWaitMicros.add(Math.max(0, nowNanos - output.firstNanos()) / 1000);
+        while (!output.isEmpty() && output.first().isComplete(committed)) {
+            long micros = Math.max(0, nowNanos - output.firstNanos()) / 1000;
+            boolean isRead = output.first().ticket() == 0 && output.first().probe() != 0;
+            (isRead ? counters.readProbeWaits : counters.replicaAckWaits).increment();
+            (isRead ? counters.readProbeWaitMicros : counters.replicaAckWaitMicros).add(micros);
             output.passFirst(chunks -> sendNow(queue, chunks));
             hasSent = true;
         }
@@ -136,10 +141,14 @@ final class ReplicaWait {
         queue.send(chunks);
     }
 
-    /** The outcome of the write is unknown, so neither success nor an error can be reported. */
-    private void close(ReplyQueue queue, String reason) {
+    /** The outcome of a write is unknown, so neither success nor an error can be reported. A read may be stale. */
+    private void close(ReplyQueue queue, String reasonFormat) {
+        boolean isWrite = queue.unconfirmed().awaitsWrite();
         queue.clear();
         queue.hold(); // no later reply may take the place of a discarded one
-        queue.owner().end(reason, counters.replicaAckDisconnections);
+        queue.owner()
+                .end(
+                        String.format(Locale.ROOT, reasonFormat, isWrite ? "a write" : "a read"),
+                        isWrite ? counters.replicaAckDisconnections : counters.readProbeDisconnections);
     }
 }

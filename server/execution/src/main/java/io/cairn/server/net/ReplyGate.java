@@ -1,5 +1,6 @@
 package io.cairn.server.net;
 
+import io.cairn.engine.keyspace.Confirmation;
 import io.cairn.server.resp.ReplyBuffer;
 import io.netty.channel.EventLoop;
 import java.util.ArrayDeque;
@@ -38,11 +39,15 @@ final class ReplyGate {
     }
 
     private record Replies(
-            long position, long ticket, ReplyQueue queue, Queue<ReplyBuffer.Chunk> chunks, ReplicaWait next)
+            long position,
+            Confirmation confirmation,
+            ReplyQueue queue,
+            Queue<ReplyBuffer.Chunk> chunks,
+            ReplicaWait next)
             implements Held {
         @Override
         public void send() {
-            next.send(queue, ticket, chunks);
+            next.send(queue, confirmation, chunks);
             queue.owner().resume();
         }
 
@@ -130,11 +135,11 @@ final class ReplyGate {
     private void send(List<ReplyQueue> queues, boolean waits) {
         for (int i = 0; i < queues.size(); i++) {
             ReplyQueue queue = queues.get(i);
-            long ticket = replicaWait.ticketOf(queue);
+            Confirmation confirmation = replicaWait.takeConfirmation(queue);
             if (waits) {
-                held.add(new Replies(position, ticket, queue, queue.takeOut(), replicaWait));
-            } else if (ticket != 0 || !queue.unconfirmed().isEmpty()) {
-                replicaWait.send(queue, ticket, queue.takeOut());
+                held.add(new Replies(position, confirmation, queue, queue.takeOut(), replicaWait));
+            } else if (!confirmation.isEmpty() || !queue.unconfirmed().isEmpty()) {
+                replicaWait.send(queue, confirmation, queue.takeOut());
             } else {
                 queue.flush();
             }

@@ -1,5 +1,6 @@
 package io.cairn.server.net;
 
+import io.cairn.engine.keyspace.Confirmation;
 import io.cairn.server.resp.ReplyBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -15,18 +16,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnconfirmedOutput {
     /** Heap overhead of a part, excluding its bytes. */
-    private static final int PART_BYTES = 160;
+    private static final int PART_BYTES = 192;
 
     private static final class Part {
-        final long ticket;
+        final Confirmation confirmation;
         final Queue<ReplyBuffer.Chunk> chunks;
         final long sinceNanos;
 
         @Nullable
         CompletableFuture<Void> passed;
 
-        Part(long ticket, Queue<ReplyBuffer.Chunk> chunks, long sinceNanos) {
-            this.ticket = ticket;
+        Part(Confirmation confirmation, Queue<ReplyBuffer.Chunk> chunks, long sinceNanos) {
+            this.confirmation = confirmation;
             this.sinceNanos = sinceNanos;
             this.chunks = chunks;
         }
@@ -43,12 +44,18 @@ final class UnconfirmedOutput {
         return (long) PART_BYTES * parts.size();
     }
 
-    void add(long ticket, Queue<ReplyBuffer.Chunk> chunks, long sinceNanos) {
-        parts.add(new Part(ticket, chunks, sinceNanos));
+    void add(Confirmation confirmation, Queue<ReplyBuffer.Chunk> chunks, long sinceNanos) {
+        parts.add(new Part(confirmation, chunks, sinceNanos));
     }
 
-    long firstTicket() {
-        return parts.element().ticket;
+    /** What the first part waits for. */
+    Confirmation first() {
+        return parts.element().confirmation;
+    }
+
+    /** Whether any part waits for a write, as opposed to only a probe. */
+    boolean awaitsWrite() {
+        return parts.stream().anyMatch(part -> part.confirmation.ticket() != 0);
     }
 
     /** The monotonic time at which the first part began to wait. */

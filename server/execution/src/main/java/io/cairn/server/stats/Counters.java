@@ -62,6 +62,15 @@ public final class Counters {
     /** Clients disconnected because replicas did not confirm a write before the timeout or a role change. */
     public final LongAdder replicaAckDisconnections = new LongAdder();
 
+    /** Times that output was sent after waiting for a probe of {@code linearizable-reads}, and for no write. */
+    public final LongAdder readProbeWaits = new LongAdder();
+
+    /** Total duration of {@link #readProbeWaits}. */
+    public final LongAdder readProbeWaitMicros = new LongAdder();
+
+    /** Clients without a write in doubt that were disconnected because replicas did not confirm a probe. */
+    public final LongAdder readProbeDisconnections = new LongAdder();
+
     /** Batches that event loops committed. */
     public final LongAdder batches = new LongAdder();
 
@@ -269,6 +278,9 @@ public final class Counters {
                 replicaAckWaits,
                 replicaAckWaitMicros,
                 replicaAckDisconnections,
+                readProbeWaits,
+                readProbeWaitMicros,
+                readProbeDisconnections,
                 batches,
                 errorReplies,
                 failedLogins,

@@ -3,10 +3,12 @@ package io.cairn.server.partition;
 import io.cairn.server.peers.PeerConnection;
 import io.cairn.snapshot.peer.Await;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +57,13 @@ final class Host {
             Network.run("", "kill", "-STOP", Long.toString(process.pid()));
             isSuspended = true;
         }
+    }
+
+    /** Writes a line to the standard input of the process, which must be running. */
+    void input(String line) throws IOException {
+        OutputStream in = Objects.requireNonNull(process).getOutputStream();
+        in.write((line + "\n").getBytes(StandardCharsets.US_ASCII));
+        in.flush();
     }
 
     /** Opens a connection whose operations time out soon, because the server may be suspended or hold its replies. */

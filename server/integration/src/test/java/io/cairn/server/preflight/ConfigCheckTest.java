@@ -136,6 +136,14 @@ class ConfigCheckTest {
         assertEquals(List.of(), places(disk, Severity.ERROR));
     }
 
+    @Test
+    void warnsAboutLinearizableReadsWithoutAQuorum() throws IOException {
+        List<Finding> findings = ConfigCheck.of(List.of(file("linearizable-reads yes\n")));
+        assertEquals(List.of("cairn.conf:2"), places(findings, Severity.WARNING), findings.toString());
+        assertTrue(findings.toString().contains("no effect while min-replicas-to-ack is 0"), findings.toString());
+        assertEquals(List.of(), ConfigCheck.of(List.of(file("linearizable-reads yes\nmin-replicas-to-ack 1\n"))));
+    }
+
     /** The cause is in the first line of each case. */
     @ParameterizedTest
     @ValueSource(

@@ -2,6 +2,7 @@ package io.cairn.server.replication;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.CommittedOffset;
+import io.cairn.engine.keyspace.ReadProbes;
 import io.cairn.replication.Replication;
 import io.cairn.replication.primary.FeedQuorum;
 import io.cairn.replication.primary.ReplicaFeed;
@@ -11,6 +12,7 @@ import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.Report;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
+import java.util.List;
 
 /**
  * The fields of INFO replication about {@code min-replicas-to-ack}. They appear only while it is in use.
@@ -21,11 +23,13 @@ final class QuorumInfo {
     private final Engine engine;
     private final Replication replication;
     private final CommittedOffset committed;
+    private final ReadProbes probes;
 
     QuorumInfo(Engine engine, Replication replication) {
         this.engine = engine;
         this.replication = replication;
         this.committed = engine.context().committed();
+        this.probes = committed.probes();
     }
 
     /** The priority that a replica reports to Sentinel. A corrupt replica is the last resort. */
@@ -45,6 +49,9 @@ final class QuorumInfo {
         line.add("counts", eligibility == Eligibility.ELIGIBLE ? "yes" : "no");
         if (eligibility != Eligibility.ELIGIBLE) {
             line.add("reason", eligibility.code());
+        }
+        if (probes.isActive()) {
+            line.add("probes", feed.hello().readProbes() ? "yes" : "no");
         }
         FeedQuorum quorum = feed.quorum();
         return line.add("logged", quorum == null ? 0 : Math.max(0, quorum.logged()));
@@ -80,15 +87,30 @@ final class QuorumInfo {
                 replication.feeds().all().stream()
                         .filter(feed -> feed.eligibility() == Eligibility.ELIGIBLE)
                         .count());
-        fields.add(
-                "quorum_holds_reads",
-                replication.isFetching() || !status.isAvailable() && committed.holdsAllReads() ? 1 : 0);
+        fields.add("quorum_holds_reads", holdsReads(status) ? 1 : 0);
+        fields.add("linearizable_reads", probes.isActive() ? 1 : 0);
+        fields.add("read_probes_sent", probes.sent());
         if (!status.missedInFailover().isEmpty()) {
             fields.add("quorum_failover_lacks", String.join(",", status.missedInFailover()));
         }
         if (!status.awaited().isEmpty()) {
             fields.add("quorum_waits_for", String.join(",", status.awaited()));
         }
+    }
+
+    private boolean holdsReads(Leader.Status status) {
+        if (replication.isFetching()) {
+            return true;
+        }
+        if (!status.isAvailable()) {
+            return committed.holdsAllReads() || probes.isActive();
+        }
+        List<ReplicaFeed> counting = replication.feeds().all().stream()
+                .filter(feed -> feed.eligibility() == Eligibility.ELIGIBLE)
+                .toList();
+        long echoing =
+                counting.stream().filter(feed -> feed.hello().readProbes()).count();
+        return probes.isActive() && echoing < Math.min(counting.size(), committed.required());
     }
 
     private static String state(Leader.Status status) {

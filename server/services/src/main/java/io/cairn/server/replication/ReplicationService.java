@@ -107,6 +107,9 @@ public final class ReplicationService implements AutoCloseable {
         configuration.follow(
                 Directives.MIN_REPLICAS_TO_ACK,
                 value -> replication.leader().require(new EngineSettings(configuration).replicasToAck(value)));
+        configuration.follow(
+                Directives.LINEARIZABLE_READS,
+                value -> engine.context().committed().probes().enable(value.equals("yes")));
 
         failover = new Failover(engine, replication, on -> hold(pause, on), snapshots);
         rules = new RoleRules(engine, replication, configuration);

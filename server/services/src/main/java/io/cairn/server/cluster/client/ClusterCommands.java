@@ -137,8 +137,8 @@ public final class ClusterCommands {
     }
 
     /**
-     * Declares a command that sets a connection flag. As in Valkey 9, READONLY and READWRITE succeed without effect
-     * outside a cluster, because some clients send them to any replica.
+     * Declares a command that sets a connection flag. As in Valkey 9, READONLY and READWRITE also succeed
+     * outside a cluster, where they matter only with {@code linearizable-reads}.
      */
     private Command.Builder mode(String name, Consumer<Session> change) {
         return Command.of(name, 1, call -> {

@@ -180,7 +180,13 @@ public final class SlotRouter implements ClusterRouting {
         boolean isHere = now.isMyself(owner)
                 || (session.slots().isReadOnly() || ofChannels) && isReplicaOf(now, owner) && !writes.getAsBoolean();
         int slot = keys.slot;
-        if (isHere && keys.check == ExistenceCheck.EXACT && now.isHeld(slot) && writes.getAsBoolean()) {
+        // The other node of a handover may already accept writes, which a probe of this shard would not reveal.
+        if (isHere
+                && keys.check == ExistenceCheck.EXACT
+                && now.isHeld(slot)
+                && (writes.getAsBoolean()
+                        || !ofChannels
+                                && keys.batch.context().committed().probes().isActive())) {
             throw new WouldBlockException((Need.Until) () -> !control.topology().isHeld(slot));
         }
         return isHere ? null : endpoints.redirection("MOVED", keys.slot, owner, session);
