@@ -16,8 +16,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -29,7 +31,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
 
 /**
  * {@code cairn-bench synchronous}: the cost of {@code min-replicas-to-ack 1}, compared with asynchronous replication
- * and with WAIT on Redis. Every primary has one replica.
+ * and with WAIT on Redis, or the cost of {@code linearizable-reads}. Every primary has one replica.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -45,6 +47,7 @@ public final class SynchronousCommand implements Callable<Integer> {
     private static final int BACKGROUND_WRITES_PER_SECOND = 20_000;
     private static final String VALUE = "v".repeat(100);
     private static final String ACK = "min-replicas-to-ack";
+    private static final String LINEARIZABLE = "linearizable-reads";
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -57,6 +60,9 @@ public final class SynchronousCommand implements Callable<Integer> {
 
     @Option(names = "--separate-wait", description = "Send WAIT after the replies to the SETs have arrived.")
     private boolean separatesWait;
+
+    @Option(names = "--linearizable", description = "Instead, compare GET with and without linearizable-reads.")
+    private boolean comparesReads;
 
     @Option(names = "--keys", defaultValue = "100000", description = "Keys per workload. Default: ${DEFAULT-VALUE}")
     private int keys;
@@ -73,10 +79,19 @@ public final class SynchronousCommand implements Callable<Integer> {
     private final ProgressOutput progress = ProgressOutput.standard();
     private final List<ServerProcess> processes = new ArrayList<>();
 
-    /** A primary and its replica. {@code waits} means that each pipeline of writes ends with WAIT. */
-    private record Setup(String name, ReplicationPair pair, boolean waits) {}
+    /**
+     * A primary and its replica.
+     *
+     * @param waits whether each pipeline of writes ends with WAIT
+     * @param directives what is set on the primary before each run
+     */
+    private record Setup(String name, ReplicationPair pair, boolean waits, Map<String, String> directives) {
+        Setup(String name, ReplicationPair pair, boolean waits) {
+            this(name, pair, waits, Map.of());
+        }
+    }
 
-    private record Workload(String name, boolean reads, int pipeline) {}
+    private record Workload(String name, boolean reads, boolean writes, int pipeline) {}
 
     private record Run(double perSecond, double cpuMicros) {}
 
@@ -90,20 +105,16 @@ public final class SynchronousCommand implements Callable<Integer> {
         Report report = new Report("Cairn: synchronous replication")
                 .fact("load", text("%d connections, %,d keys, values of %d bytes", CONNECTIONS, keys, VALUE.length()))
                 .fact("rounds", text("%d of %.1f s in rotating order, after a warm-up", rounds, seconds))
-                .note("Redis gets WAIT 1 0 after each pipeline of SETs, " + (separatesWait ? "in" : "without")
-                        + " an additional round trip.")
-                .note(text("During GET, other keys are written at up to %,d SET/s.", BACKGROUND_WRITES_PER_SECOND))
+                .note(text(
+                        "During GET with writes, other keys are written at up to %,d SET/s.",
+                        BACKGROUND_WRITES_PER_SECOND))
                 .note("Ratios are computed per round. CPU time includes the primary and the replica.");
         try (Scratch scratch = Scratch.create()) {
             try {
-                List<Setup> setups = start(scratch);
-                report.fact(
-                        "Redis", String.valueOf(setups.get(2).pair().primary().info("server", "redis_version")));
-                for (Workload workload : List.of(
-                        new Workload("SET, P=16", false, PIPELINE),
-                        new Workload("SET, P=1", false, 1),
-                        new Workload("GET, P=16", true, PIPELINE))) {
-                    report.table(table(workload, setups, measure(workload, setups)));
+                if (comparesReads) {
+                    compareReads(scratch, report);
+                } else {
+                    compareReplication(scratch, report);
                 }
             } finally {
                 processes.forEach(ServerProcess::close);
@@ -111,6 +122,41 @@ public final class SynchronousCommand implements Callable<Integer> {
         }
         report.publish(out, spec.commandLine().getOut());
         return 0;
+    }
+
+    private void compareReplication(Scratch scratch, Report report) throws IOException, InterruptedException {
+        List<Setup> setups = start(scratch);
+        report.fact("Redis", String.valueOf(setups.get(2).pair().primary().info("server", "redis_version")))
+                .note("Redis gets WAIT 1 0 after each pipeline of SETs, " + (separatesWait ? "in" : "without")
+                        + " an additional round trip.");
+        for (Workload workload : List.of(
+                new Workload("SET, P=16", false, true, PIPELINE),
+                new Workload("SET, P=1", false, true, 1),
+                new Workload("GET with writes, P=16", true, true, PIPELINE))) {
+            report.table(table(workload, setups, measure(workload, setups)));
+        }
+    }
+
+    /** Both setups use the same processes, so that they differ in nothing but the directive. */
+    private void compareReads(Scratch scratch, Report report) throws IOException, InterruptedException {
+        ReplicationPair pair = pair(scratch, "n1", cairn(Scratch.root()));
+        requireReplica(pair);
+        List<Setup> setups = Stream.of("no", "yes")
+                .map(value -> new Setup(LINEARIZABLE + " " + value, pair, false, Map.of(LINEARIZABLE, value)))
+                .toList();
+        for (Workload workload : List.of(
+                new Workload("GET, P=16", true, false, PIPELINE),
+                new Workload("GET, P=1", true, false, 1),
+                new Workload("GET with writes, P=16", true, true, PIPELINE))) {
+            List<List<Run>> runs = measure(workload, setups);
+            ResultTable table =
+                    new ResultTable(workload.name(), "setup", "requests/s", "ratio to no", "CPU time, µs per request");
+            for (int i = 0; i < setups.size(); i++) {
+                List<Run> own = runs.get(i);
+                table.row(setups.get(i).name(), rate(own), ratio(own, runs.get(0)), cpu(own));
+            }
+            report.table(table);
+        }
     }
 
     private List<Setup> start(Scratch scratch) throws IOException, InterruptedException {
@@ -125,12 +171,15 @@ public final class SynchronousCommand implements Callable<Integer> {
         if (baseline != null) {
             setups.add(new Setup("baseline", pair(scratch, "baseline", cairn(baseline)), false));
         }
-        ReplicationPair synchronous = setups.get(1).pair();
-        try (Jedis primary = synchronous.primary().client()) {
-            primary.configSet(ACK, "1");
-            synchronous.await("acknowledged write", () -> acceptsWrites(primary));
-        }
+        requireReplica(setups.get(1).pair());
         return setups;
+    }
+
+    private static void requireReplica(ReplicationPair pair) throws IOException, InterruptedException {
+        try (Jedis primary = pair.primary().client()) {
+            primary.configSet(ACK, "1");
+            pair.await("acknowledged write", () -> acceptsWrites(primary));
+        }
     }
 
     private static Launcher cairn(Path root) {
@@ -191,17 +240,26 @@ public final class SynchronousCommand implements Callable<Integer> {
     private Run run(Workload workload, Setup setup, double duration) throws IOException, InterruptedException {
         double unlimited = Double.POSITIVE_INFINITY;
         int depth = workload.pipeline();
-        List<ClosedLoop.Group> groups = workload.reads()
-                ? List.of(
-                        new ClosedLoop.Group(
-                                CONNECTIONS,
-                                request("GET", "read:" + NUMBER).repeat(depth),
-                                ("$" + VALUE.length() + "\r\n" + VALUE + "\r\n").repeat(depth),
-                                keys,
-                                unlimited),
-                        writers(setup, BACKGROUND_CONNECTIONS, depth, (double) BACKGROUND_WRITES_PER_SECOND / depth))
-                : List.of(writers(setup, CONNECTIONS, depth, unlimited));
+        List<ClosedLoop.Group> groups = new ArrayList<>();
+        if (workload.reads()) {
+            groups.add(new ClosedLoop.Group(
+                    CONNECTIONS,
+                    request("GET", "read:" + NUMBER).repeat(depth),
+                    ("$" + VALUE.length() + "\r\n" + VALUE + "\r\n").repeat(depth),
+                    keys,
+                    unlimited));
+        }
+        if (workload.writes()) {
+            groups.add(
+                    workload.reads()
+                            ? writers(
+                                    setup, BACKGROUND_CONNECTIONS, depth, (double) BACKGROUND_WRITES_PER_SECOND / depth)
+                            : writers(setup, CONNECTIONS, depth, unlimited));
+        }
         ReplicationPair pair = setup.pair();
+        try (Jedis primary = pair.primary().client()) {
+            setup.directives().forEach(primary::configSet);
+        }
         long beforeNanos = cpuNanos(pair);
         double perSecond = depth * ClosedLoop.run(pair.primary().port(), groups, duration);
         pair.awaitSameOffset(); // otherwise the replica would use CPU time during the next run
@@ -228,16 +286,19 @@ public final class SynchronousCommand implements Callable<Integer> {
                 workload.name(), "setup", "requests/s", "ratio to N=0", "ratio to Redis", "CPU time, µs per request");
         for (int i = 0; i < setups.size(); i++) {
             List<Run> own = runs.get(i);
-            Spread rate = Spread.of(own.stream().map(Run::perSecond).toList());
-            Spread cpu = Spread.of(own.stream().map(Run::cpuMicros).toList());
-            table.row(
-                    setups.get(i).name(),
-                    text("%,.0f", rate.median()),
-                    ratio(own, runs.get(0)),
-                    ratio(own, runs.get(2)),
-                    text("%.2f", cpu.median()));
+            table.row(setups.get(i).name(), rate(own), ratio(own, runs.get(0)), ratio(own, runs.get(2)), cpu(own));
         }
         return table;
+    }
+
+    private static String rate(List<Run> runs) {
+        return text(
+                "%,.0f", Spread.of(runs.stream().map(Run::perSecond).toList()).median());
+    }
+
+    private static String cpu(List<Run> runs) {
+        return text(
+                "%.2f", Spread.of(runs.stream().map(Run::cpuMicros).toList()).median());
     }
 
     private static String ratio(List<Run> own, List<Run> other) {
