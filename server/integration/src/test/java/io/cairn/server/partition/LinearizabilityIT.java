@@ -61,6 +61,11 @@ final class LinearizabilityIT {
     }
 
     @Seeded(runs = 1, longRuns = 10)
+    void clusterOfOneShard(long seed) throws Exception {
+        check(Setup.ONE_SHARD, seed);
+    }
+
+    @Seeded(runs = 1, longRuns = 10)
     void clusterOfThreeShards(long seed) throws Exception {
         check(Setup.THREE_SHARDS, seed);
     }

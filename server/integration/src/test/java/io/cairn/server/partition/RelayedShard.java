@@ -29,6 +29,8 @@ final class RelayedShard implements AutoCloseable {
     enum Setup {
         /** One Sentinel of Redis. */
         SENTINEL(0),
+        /** The members of the only shard. */
+        ONE_SHARD(0),
         /** The primaries of two further shards. */
         THREE_SHARDS(2);
 
@@ -192,12 +194,17 @@ final class RelayedShard implements AutoCloseable {
 
     private boolean isAgreed(Node primary) {
         if (sentinel == null) {
-            return nodes.stream().allMatch(RelayedShard::seesNoFailure);
+            return nodes.stream().allMatch(node -> seesNoFailure(node) && knowsVoters(node));
         }
         String view = sentinel.ask("SENTINEL", "MASTER", "shard");
         return view.contains(" port " + primary.relay.port() + " ")
                 && view.contains(" flags master ")
                 && sentinel.ask("SENTINEL", "REPLICAS", "shard").split(" flags slave ", -1).length == MEMBERS;
+    }
+
+    private boolean knowsVoters(Node node) {
+        String voters = setup == Setup.ONE_SHARD ? "members" : "primaries";
+        return node.host.ask("CLUSTER", "INFO").contains("cluster_failover_voters:" + voters);
     }
 
     private static boolean seesNoFailure(Node node) {
