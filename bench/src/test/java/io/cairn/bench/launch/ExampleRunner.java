@@ -42,6 +42,8 @@ final class ExampleRunner implements AutoCloseable {
             "it needs root or a package, and packaging/test covers it",
             "^(bin/cairn-test|\\.ci/run|mvn|\\$\\(bin/cairn-peers)|bin/cairn-bench",
             "it runs the tests or the benchmarks",
+            "\\bhelm install ",
+            "it needs Kubernetes, and ChartIT covers it",
             "archive-command",
             "it would upload to remote storage",
             "bin/cairn[- ]cluster(?! create)",

@@ -35,7 +35,12 @@ public final class RespClient implements AutoCloseable {
 
     /** Connects to a server that may not answer: a call fails then after {@code patienceMillis}. */
     public RespClient(int port, int patienceMillis) throws IOException {
-        socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        this(new Socket(InetAddress.getLoopbackAddress(), port), patienceMillis);
+    }
+
+    /** Uses a connected socket. */
+    public RespClient(Socket socket, int patienceMillis) throws IOException {
+        this.socket = socket;
         socket.setTcpNoDelay(true);
         socket.setSoTimeout(patienceMillis);
         in = new BufferedInputStream(socket.getInputStream(), 1 << 16);

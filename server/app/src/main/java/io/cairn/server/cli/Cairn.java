@@ -3,6 +3,7 @@ package io.cairn.server.cli;
 import io.cairn.server.backup.tool.BackupTool;
 import io.cairn.server.inspect.CheckCommand;
 import io.cairn.server.inspect.LogCommand;
+import io.cairn.server.join.JoinCommand;
 import io.cairn.server.launch.Secrets;
 import io.cairn.server.load.LoadTool;
 import io.cairn.server.load.SalvageCommand;
@@ -82,6 +83,7 @@ public final class Cairn {
         all.add(RdbCommand.commands(console));
         all.add(ClusterCommand.command(console));
         all.add(new CommandLine(new RebalanceTool(console)));
+        all.add(new CommandLine(new JoinCommand(console)));
         return all;
     }
 }

@@ -23,6 +23,7 @@ import java.util.function.Consumer;
  *   <li>Two nodes meet only if one is new or they have a node in common, so clusters are never merged.
  *   <li>A node with slots, or a replica of one, keeps its role. Failovers are left to the cluster.
  *   <li>A node is forgotten only if it has no slots and another node has taken its place.
+ *   <li>A node is reset only if it has no keys and its shard has no slots.
  * </ul>
  */
 final class ClusterJoin {
@@ -111,6 +112,12 @@ final class ClusterJoin {
 
     /** Moves a node towards its place, and returns if it is the primary of its shard or a replica that is in sync. */
     void join(NodeView node) throws IOException {
+        if (wasRemoved(node)) {
+            // For a minute after CLUSTER FORGET, the other nodes would keep removing the old ID.
+            change(node, "RESET", "HARD");
+            changes.accept(node.address() + " was removed from the cluster, and returns with a new ID");
+            throw new Pending(node.address() + " to meet the other nodes");
+        }
         meetOthers(node);
         if (!node.hasSlots() && !node.followsOwner()) {
             follow(node, primaryOf(layout.shardOf(node.address())));
@@ -124,6 +131,7 @@ final class ClusterJoin {
             if (isReplaced(other)) {
                 change(node, "FORGET", other.id());
                 changes.accept("removed the replaced node " + other.id());
+                throw new Pending(node.address() + " to forget " + other.id());
             }
         }
     }
@@ -131,7 +139,7 @@ final class ClusterJoin {
     /** Also repairs the links to nodes that have a new IP address, or have forgotten this one. */
     private void meetOthers(NodeView node) throws IOException {
         NodeView cluster = survey.answers().stream()
-                .filter(NodeView::isEstablished)
+                .filter(view -> view.isEstablished() && !wasRemoved(view))
                 .max(Comparator.comparingInt(view -> view.known().size()))
                 .orElse(null);
         if (cluster == null) {
@@ -145,7 +153,7 @@ final class ClusterJoin {
         }
         NodeView stranger = null;
         for (NodeView other : survey.answers()) {
-            if (other.equals(node) || !areRelated(other, cluster)) {
+            if (other.equals(node) || wasRemoved(other) || !areRelated(other, cluster)) {
                 continue;
             }
             ClusterNode entry = node.find(other.id());
@@ -158,6 +166,21 @@ final class ClusterJoin {
             throw new Pending(node.address() + " to reach " + stranger.address() + " on its cluster bus port "
                     + stranger.myself().busPort());
         }
+    }
+
+    /** Whether a node is an empty member of a drained shard, which the owners of the slots have forgotten. */
+    private boolean wasRemoved(NodeView node) {
+        List<NodeView> owners =
+                survey.answers().stream().filter(NodeView::hasSlots).toList();
+        // A new node is unknown to the owners too, but has neither a primary nor a replica until they know it.
+        boolean hasShard = !node.myself().isPrimary()
+                || node.known().stream().anyMatch(other -> node.id().equals(other.primaryId()));
+        return hasShard
+                && !node.hasKeys()
+                && !node.followsOwner()
+                && node.isEstablished()
+                && owners.stream().anyMatch(node::knows)
+                && owners.stream().noneMatch(owner -> owner.knows(node));
     }
 
     private static boolean areRelated(NodeView one, NodeView other) {

@@ -1,11 +1,18 @@
 package io.cairn.server.join;
 
 import io.cairn.engine.entry.SlotRanges;
+import io.cairn.server.tool.ToolException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import picocli.CommandLine.TypeConversionException;
 
 /**
  * The nodes that should exist, by shard. The first node of a shard is its primary when the shard is new; afterwards
@@ -33,6 +40,24 @@ record Layout(List<List<Address>> shards) {
         return new Layout(IntStream.range(0, shards)
                 .mapToObj(shard -> List.copyOf(nodes.subList(shard * size, (shard + 1) * size)))
                 .toList());
+    }
+
+    /** Reads a file with one line per shard. Blank lines and comments are ignored. */
+    static Layout read(Path file) throws IOException {
+        String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        try {
+            return new Layout(text.replace("\uFEFF", "")
+                    .lines()
+                    .map(line -> line.replaceFirst("#.*", "").strip())
+                    .filter(line -> !line.isEmpty())
+                    .map(line -> Arrays.stream(line.split("\\s+"))
+                            .map(Address::parse)
+                            .toList())
+                    .toList());
+        } catch (IllegalArgumentException | TypeConversionException e) {
+            throw new ToolException(
+                    file + ": " + e.getMessage(), "list the nodes of each shard on one line, in UTF-8", e);
+        }
     }
 
     List<Address> nodes() {

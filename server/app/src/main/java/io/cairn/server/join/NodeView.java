@@ -77,8 +77,10 @@ record NodeView(Address address, ClusterNode myself, List<ClusterNode> known, In
         return primary != null && !primary.slots().isEmpty();
     }
 
-    /** Whether the node is connected to all nodes that it knows. */
-    boolean reachesAll() {
-        return known.stream().allMatch(node -> node.isConnected() && node.hasAddress());
+    /** Whether the node knows this many nodes and is connected to all of them, and to its primary if it has one. */
+    boolean isSettled(int nodes) {
+        return known.size() == nodes
+                && known.stream().allMatch(node -> node.isConnected() && node.hasAddress())
+                && (hasSlots() || info.text("master_link_status").equals("up"));
     }
 }

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
+import java.nio.file.FileSystemException;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Option;
 
@@ -19,6 +20,7 @@ final class Rounds {
 
     private static final long FIRST_PAUSE_MILLIS = 50;
     private static final long MAX_PAUSE_MILLIS = 1_000;
+    private static final long WATCH_PAUSE_MILLIS = 2_000;
     private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     @Option(
@@ -51,6 +53,24 @@ final class Rounds {
                 || cause instanceof SocketTimeoutException
                 || cause instanceof UnknownHostException
                 || cause instanceof EOFException;
+    }
+
+    /** Repeats a round forever, and reports each failure that differs from the previous one. */
+    static void watch(Console console, Round round) throws InterruptedException {
+        String reported = "";
+        while (true) {
+            String reason = "";
+            try {
+                round.run();
+            } catch (IOException e) {
+                reason = e instanceof FileSystemException ? e.toString() : String.valueOf(e.getMessage());
+                if (!reason.equals(reported)) {
+                    console.say(reason);
+                }
+            }
+            reported = reason;
+            Thread.sleep(reason.isEmpty() ? WATCH_PAUSE_MILLIS : MAX_PAUSE_MILLIS);
+        }
     }
 
     void repeat(Console console, Round round) throws IOException, InterruptedException {

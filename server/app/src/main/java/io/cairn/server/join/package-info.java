@@ -3,7 +3,8 @@
  * {@code cairn join}. They keep no state. Each round surveys the nodes, makes the changes that are safe now, and names
  * what it waits for, so every command can be interrupted, repeated, or run at the same time as another.
  *
- * <p>{@link io.cairn.server.join.ClusterJoin} has the rules for a cluster.
+ * <p>{@link io.cairn.server.join.ClusterJoin} has the rules for a cluster, and
+ * {@link io.cairn.server.join.SentinelJoin} those for a group under Sentinel.
  */
 @NullMarked
 package io.cairn.server.join;

@@ -85,7 +85,7 @@ public final class RebalanceTool implements Callable<Integer> {
             paramLabel = "PERCENT",
             defaultValue = "2",
             description = "The allowed deviation of a node from the average. Default: ${DEFAULT-VALUE}")
-    private double thresholdPercent;
+    private double thresholdPercent = 2;
 
     @Option(names = "--dry-run", description = "Print the plan without moving any slots")
     private boolean isDry;
@@ -107,6 +107,16 @@ public final class RebalanceTool implements Callable<Integer> {
     /** Creates the command. */
     public RebalanceTool(Console console) {
         this.console = console;
+    }
+
+    /** Does the same as {@code cairn rebalance --by slots}, with {@code --drain} for each of the given node IDs. */
+    public static void balanceSlots(Console console, ServerAddress server, List<String> drained)
+            throws IOException, InterruptedException {
+        RebalanceTool tool = new RebalanceTool(console);
+        tool.load = Load.SLOTS;
+        tool.server = server;
+        tool.drained = drained;
+        tool.call();
     }
 
     @Override

@@ -45,6 +45,11 @@ public final class Login {
         timeoutMillis = millis;
     }
 
+    /** Makes the next connection read the certificate files again. */
+    public void reloadCertificates() {
+        tls.reload();
+    }
+
     /** Connects to a server and logs in. */
     public ServerSession connect(String host, int port) throws IOException {
         if (port < 1 || port > MAX_PORT) {

@@ -42,6 +42,10 @@ final class TlsOptions {
         isEnabled = true;
     }
 
+    synchronized void reload() {
+        context = null;
+    }
+
     /** Creates the client engine for a connection, or returns null without TLS. */
     synchronized @Nullable SSLEngine engine(String host, int port) throws IOException {
         if (!isEnabled) {

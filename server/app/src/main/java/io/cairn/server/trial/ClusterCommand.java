@@ -1,6 +1,7 @@
 package io.cairn.server.trial;
 
 import io.cairn.server.join.CreateCommand;
+import io.cairn.server.join.ResizeCommand;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
@@ -75,7 +76,8 @@ public final class ClusterCommand implements Callable<Integer> {
     public static CommandLine command(Console console) {
         CommandLine line = new CommandLine(new ClusterCommand(console))
                 .setOverwrittenOptionsAllowed(true)
-                .addSubcommand(new CreateCommand(console));
+                .addSubcommand(new CreateCommand(console))
+                .addSubcommand(new ResizeCommand(console));
         if (console.tool().equals("cairn-cluster")) {
             line.getCommandSpec().exitCodeOnInvalidInput(ExitStatus.FAILURE); // as in the first release
         }

@@ -1,0 +1,186 @@
+{{/* The prefix of all object names. */}}
+{{- define "cairn.name" -}}
+{{ .Release.Name }}{{ if not (contains "cairn" .Release.Name) }}-cairn{{ end }}
+{{- end }}
+
+{{/* The labels that select the pods of a component. Arguments: the root context and the component. */}}
+{{- define "cairn.selector" -}}
+app.kubernetes.io/name: cairn
+app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
+app.kubernetes.io/component: {{ last . }}
+{{- end }}
+
+{{/* Arguments: the root context, the component and the object's name. */}}
+{{- define "cairn.metadata" -}}
+name: {{ last . }}
+namespace: {{ (first .).Release.Namespace | quote }}
+labels:
+  {{- include "cairn.selector" (initial .) | nindent 2 }}
+  app.kubernetes.io/managed-by: {{ (first .).Release.Service }}
+{{- end }}
+
+{{/* The names of the StatefulSets of the nodes, one per shard, separated by spaces. */}}
+{{- define "cairn.shards" -}}
+{{- if eq .Values.mode "cluster" }}
+{{- range $i := until (int .Values.shards) }}{{ if $i }} {{ end }}{{ include "cairn.name" $ }}-shard{{ $i }}{{ end }}
+{{- else }}{{ include "cairn.name" . }}{{ end }}
+{{- end }}
+
+{{/* The DNS domain of the pods of a component. Arguments: the root context and the component. */}}
+{{- define "cairn.domain" -}}
+{{ include "cairn.name" (first .) }}-{{ last . }}s.{{ (first .).Release.Namespace }}.svc.{{ (first .).Values.clusterDomain }}
+{{- end }}
+
+{{/* The addresses of all nodes, one line per shard. */}}
+{{- define "cairn.layout" -}}
+{{- $domain := include "cairn.domain" (list . "node") }}
+{{- range $shard := splitList " " (include "cairn.shards" .) }}
+{{- range $i := until (int $.Values.nodesPerShard) }}{{ if $i }} {{ end }}{{ $shard }}-{{ $i }}.{{ $domain }}:{{ $.Values.ports.client }}{{ end }}
+{{ end }}
+{{- end }}
+
+{{/* The directives that the nodes and the Sentinels have in common. Arguments: the root context and the port. */}}
+{{- define "cairn.listener" -}}
+{{- $tls := (first .).Values.tls -}}
+protected-mode no
+{{- if $tls.secretName }}
+port 0
+tls-port {{ last . }}
+tls-cert-file /etc/tls/tls.crt
+tls-key-file /etc/tls/tls.key
+tls-ca-cert-file /etc/tls/ca.crt
+tls-auth-clients {{ ternary "yes" "no" $tls.authClients }}
+tls-replication yes
+tls-auto-reload-interval 60
+{{- else }}
+port {{ last . }}
+{{- end }}
+{{- end }}
+
+{{- define "cairn.conf" -}}
+{{ include "cairn.listener" (list . .Values.ports.client) }}
+# A subdirectory belongs to the server's user, unlike the root of the volume.
+dir /data/cairn
+# The kubelet and Prometheus connect to the pod's address.
+metrics-bind *
+metrics-port {{ .Values.ports.metrics }}
+{{- if ne .Values.mode "standalone" }}
+min-replicas-to-ack {{ .Values.minReplicasToAck }}
+{{- end }}
+{{- if eq .Values.mode "sentinel" }}
+# A node starts as a replica of no server, until "cairn join" gives it the role that the Sentinels report.
+replicaof 127.0.0.1 0
+{{- else if eq .Values.mode "cluster" }}
+cluster-enabled yes
+cluster-port {{ .Values.ports.bus }}
+cluster-node-timeout {{ int .Values.failureTimeoutMillis }}
+cluster-preferred-endpoint-type hostname
+# A node must stay in the shard of its StatefulSet.
+cluster-allow-replica-migration no
+shutdown-on-sigterm failover
+{{- if .Values.tls.secretName }}
+tls-cluster yes
+{{- end }}
+{{- end }}
+{{ .Values.config }}
+{{- end }}
+
+{{/* By default a JVM caches the address of a pod for 30 s, and its absence for 10 s. */}}
+{{- define "cairn.javaSecurity" -}}
+networkaddress.cache.ttl=1
+networkaddress.cache.negative.ttl=1
+{{- end }}
+
+{{/* The options of a client in a pod: the cairn subcommands and valkey-cli. */}}
+{{- define "cairn.tlsOptions" -}}
+{{- if .Values.tls.secretName -}}
+- --tls
+- --cacert
+- /etc/tls/ca.crt
+- --cert
+- /etc/tls/tls.crt
+- --key
+- /etc/tls/tls.key
+{{- end }}
+{{- end }}
+
+{{/* What all pods have in common, ending with their volumes. Arguments: the root context and a ConfigMap's name. */}}
+{{- define "cairn.pod" -}}
+{{- $values := (first .).Values -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext: {{ toJson $values.podSecurityContext }}
+{{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with get $values $key }}
+{{ $key }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+volumes:
+  - name: tmp
+    emptyDir: {}
+  - name: config
+    configMap: {name: {{ last . }}}
+  {{- with $values.tls.secretName }}
+  - name: tls
+    secret: {secretName: {{ quote . }}, defaultMode: 288} # 0440: fsGroup may read the key
+  {{- end }}
+{{- end }}
+
+{{/* What all containers have in common, ending with their mounts. Arguments: the root context, an image and resources. */}}
+{{- define "cairn.container" -}}
+{{- $values := (first .).Values }}
+{{- $image := index . 1 -}}
+image: "{{ $image.repository }}:{{ required "image.tag is required: the version of the image that you have built" $image.tag }}"
+imagePullPolicy: {{ $image.pullPolicy }}
+resources: {{ toJson (last .) }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+env:
+  - name: POD_NAME
+    valueFrom: {fieldRef: {fieldPath: metadata.name}}
+  - name: POD_IP
+    valueFrom: {fieldRef: {fieldPath: status.podIP}}
+  - name: CAIRN_JAVA_OPTS
+    value: -Djava.security.properties=/etc/cairn/java.security
+  {{- if $values.auth.enabled }}
+  - name: REDISCLI_AUTH
+    valueFrom:
+      secretKeyRef:
+        name: {{ required "auth.secretName is required, unless auth.enabled is false" $values.auth.secretName | quote }}
+        key: password
+  {{- end }}
+volumeMounts:
+  - {name: tmp, mountPath: /tmp}
+  - {name: config, mountPath: /etc/cairn, readOnly: true}
+  {{- if $values.tls.secretName }}
+  - {name: tls, mountPath: /etc/tls, readOnly: true}
+  {{- end }}
+{{- end }}
+
+{{/* Spreads the pods of one StatefulSet. Arguments: the root context and their labels. */}}
+{{- define "cairn.antiAffinity" -}}
+{{- $values := (first .).Values }}
+{{- $term := dict "topologyKey" $values.topologyKey "labelSelector" (dict "matchLabels" (last .)) -}}
+affinity:
+  podAntiAffinity:
+    {{- if eq $values.antiAffinity "required" }}
+    requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
+    {{- else }}
+    preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $term }}}]
+    {{- end }}
+{{- end }}
+
+{{/* Arguments: the root context, the component, the name of a StatefulSet and the labels of its pods. */}}
+{{- define "cairn.disruptionBudget" -}}
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "cairn.metadata" (initial .) | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{ toJson (last .) }}
+{{- end }}

@@ -1,0 +1,23 @@
+{{- /* The rules that the schema cannot express. */}}
+{{- $name := include "cairn.name" . }}
+{{- if or (gt (len $name) 43) (not (regexMatch "^[a-z][a-z0-9-]*$" $name)) }}
+{{- fail (printf "%s is not usable in the names of pods: choose a release name of at most 37 letters, digits and hyphens that starts with a letter" $name) }}
+{{- end }}
+{{- if and (ne .Values.mode "cluster") (ne (int .Values.shards) 1) }}
+{{- fail "shards needs mode=cluster" }}
+{{- end }}
+{{- if le (int .Values.nodesPerShard) (mul 2 .Values.minReplicasToAck) }}
+{{- fail "nodesPerShard must be at least 2 * minReplicasToAck + 1" }}
+{{- end }}
+{{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}
+{{- if ne .data.mode $.Values.mode }}
+{{- fail (printf "mode cannot be changed from %s: install another release and migrate the data" .data.mode) }}
+{{- end }}
+{{- end }}
+{{- range $shard := splitList " " (include "cairn.shards" .) }}
+{{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace $shard }}
+{{- if gt (int .spec.replicas) (int $.Values.nodesPerShard) }}
+{{- fail (printf "nodesPerShard cannot be lowered while %s has %d pods, because an election would wait for the removed ones: see docs/kubernetes.md" $shard (int .spec.replicas)) }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,121 @@
+{{- $name := include "cairn.name" . }}
+{{- $host := printf "$(POD_NAME).%s" (include "cairn.domain" (list . "node")) }}
+{{- $isReplicated := ne .Values.mode "standalone" }}
+{{- range $shard := splitList " " (include "cairn.shards" .) }}
+{{- $labels := set (include "cairn.selector" (list $ "node") | fromYaml) "cairn/shard" $shard }}
+{{- with $ }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- include "cairn.metadata" (list . "node" $shard) | nindent 2 }}
+spec:
+  serviceName: {{ $name }}-nodes
+  replicas: {{ ternary .Values.nodesPerShard 1 $isReplicated }}
+  # No node is ready without the others, so they must start together. Updates still replace one pod at a time.
+  podManagementPolicy: Parallel
+  # A replica is ready a moment before it counts for min-replicas-to-ack.
+  minReadySeconds: {{ ternary 10 0 $isReplicated }}
+  persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
+  selector:
+    matchLabels: {{ toJson $labels }}
+  template:
+    metadata:
+      labels: {{ toJson $labels }}
+      annotations:
+        kubectl.kubernetes.io/default-container: server
+        checksum/config: {{ include "cairn.conf" . | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec:
+      {{- include "cairn.pod" (list . $name) | nindent 6 }}
+      {{- include "cairn.antiAffinity" (list . $labels) | nindent 6 }}
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
+      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+      containers:
+        - name: server
+          {{- include "cairn.container" (list . .Values.image .Values.resources) | nindent 10 }}
+            - {name: data, mountPath: /data}
+          {{- with .Values.backup.secretName }}
+          envFrom:
+            - secretRef: {name: {{ quote . }}}
+          {{- end }}
+          command:
+            - cairn
+            - server
+            - /etc/cairn/cairn.conf
+            {{- if .Values.auth.enabled }}
+            - --requirepass
+            - $(REDISCLI_AUTH)
+            - --masterauth
+            - $(REDISCLI_AUTH)
+            {{- end }}
+            {{- if eq .Values.mode "cluster" }}
+            - --cluster-announce-ip
+            - $(POD_IP)
+            - --cluster-announce-hostname
+            - {{ $host }}
+            {{- else if eq .Values.mode "sentinel" }}
+            - --replica-announce-ip
+            - {{ $host }}
+            {{- end }}
+            {{- with .Values.backup.url }}
+            - --archive-dir
+            - {{ printf "%s/$(POD_NAME)" (trimSuffix "/" .) | quote }}
+            {{- end }}
+          ports:
+            - {name: client, containerPort: {{ .Values.ports.client }}}
+            - {name: metrics, containerPort: {{ .Values.ports.metrics }}}
+            {{- if eq .Values.mode "cluster" }}
+            - {name: bus, containerPort: {{ .Values.ports.bus }}}
+            {{- end }}
+          startupProbe:
+            httpGet: {path: /live, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: {path: /live, port: metrics}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /ready, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 5
+        {{- if $isReplicated }}
+        - name: join
+          {{- include "cairn.container" (list . .Values.image .Values.toolResources) | nindent 10 }}
+          command:
+            - cairn
+            - join
+            - --watch
+            - --layout=/etc/cairn/layout
+            {{- if eq .Values.mode "sentinel" }}
+            - --name={{ .Values.sentinel.primaryName }}
+            - --down-after={{ int .Values.failureTimeoutMillis }}
+            {{- range $i := until (int .Values.sentinel.replicas) }}
+            - --sentinel={{ $name }}-sentinel-{{ $i }}.{{ include "cairn.domain" (list $ "sentinel") }}:{{ $.Values.ports.sentinel }}
+            {{- end }}
+            {{- end }}
+            {{- include "cairn.tlsOptions" . | nindent 12 }}
+            - {{ $host }}:{{ .Values.ports.client }}
+        {{- end }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .Values.persistence.size }}}
+{{- if $isReplicated }}
+---
+{{ include "cairn.disruptionBudget" (list . "node" $shard $labels) }}
+{{- end }}
+{{- end }}
+{{- end }}

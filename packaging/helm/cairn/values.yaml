@@ -1,0 +1,104 @@
+# docs/kubernetes.md explains the procedures, and values.schema.json has the allowed values.
+
+# standalone: one node. sentinel: a primary with replicas, and Valkey's Sentinel. cluster: one or more shards.
+# It cannot be changed after the installation.
+mode: cluster
+# The number of shards of a cluster. An upgrade that changes it migrates the slots.
+shards: 1
+# The primary and its replicas, in each shard or under Sentinel: at least 2 * minReplicasToAck + 1.
+nodesPerShard: 3
+# The directive min-replicas-to-ack.
+minReplicasToAck: 1
+# How long a primary must be silent before it is replaced: cluster-node-timeout, or Sentinel's down-after-milliseconds.
+failureTimeoutMillis: 5000
+# More lines for cairn.conf. They override the chart's.
+config: ""
+
+# The image that bin/cairn-package builds. The tag is required.
+image:
+  repository: cairn
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+auth:
+  enabled: true
+  # An existing Secret with the key "password", for clients, replication and Sentinel. Required if auth is enabled.
+  secretName: ""
+
+tls:
+  # An existing Secret with tls.crt, tls.key and ca.crt. If it is set, all ports except the metrics port use TLS.
+  # The certificate must be valid for both server and client authentication.
+  secretName: ""
+  # The directive tls-auth-clients.
+  authClients: false
+
+backup:
+  # s3://BUCKET/PREFIX or https://HOST/BUCKET/PREFIX. Each pod archives to a directory with its own name below it.
+  url: ""
+  # An existing Secret with environment variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and so on.
+  secretName: ""
+
+# The volume claim of each node. It cannot be changed by an upgrade, and is never deleted by the chart.
+persistence:
+  size: 10Gi
+  # Empty for the default class.
+  storageClass: ""
+
+# The server sizes its memory budget from the limit.
+resources:
+  requests: {cpu: 500m, memory: 2Gi}
+  limits: {memory: 2Gi}
+# For the container that runs "cairn join", and for the Jobs that resize a cluster. The launcher needs a limit of 256Mi.
+toolResources:
+  requests: {cpu: 20m, memory: 128Mi}
+  limits: {memory: 384Mi}
+
+sentinel:
+  replicas: 3
+  # The name under which clients ask for the primary.
+  primaryName: cairn
+  image:
+    repository: docker.io/valkey/valkey
+    tag: 9.1.0
+    pullPolicy: IfNotPresent
+  resources:
+    requests: {cpu: 50m, memory: 64Mi}
+    limits: {memory: 128Mi}
+
+monitoring:
+  # These need the custom resources of the Prometheus Operator.
+  serviceMonitor: false
+  # The rules cover all releases, so enable them in only one.
+  alertRules: false
+  # The labels by which Prometheus selects both.
+  labels: {}
+
+ports:
+  client: 6379
+  bus: 16379
+  metrics: 9121
+  sentinel: 26379
+# Admits only the release's own pods to the cluster bus, which has no password.
+networkPolicy: true
+clusterDomain: cluster.local
+
+# required or preferred: whether the nodes of a shard, and the Sentinels, must be in different topology domains.
+antiAffinity: required
+topologyKey: kubernetes.io/hostname
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+# An existing service account for the nodes, for example one with a web identity for the bucket.
+serviceAccountName: ""
+# It must cover the handover, shutdown-timeout and archive-shutdown-timeout.
+terminationGracePeriodSeconds: 60
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 6379
+  runAsGroup: 6379
+  fsGroup: 6379
+  # By default the kubelet would change the group and mode of every data file at each start.
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}

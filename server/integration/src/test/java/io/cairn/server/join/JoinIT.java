@@ -1,0 +1,87 @@
+package io.cairn.server.join;
+
+import static io.cairn.server.join.Nodes.call;
+import static io.cairn.server.join.Nodes.cluster;
+import static io.cairn.snapshot.peer.Await.awaitText;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.server.support.CommandRun;
+import io.cairn.server.support.RunningServer;
+import io.cairn.snapshot.peer.FreePort;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests single runs and the refusals of {@code cairn join} and {@code cairn cluster resize}; ChartIT has the rest. */
+class JoinIT {
+    private final Nodes nodes = new Nodes();
+
+    @TempDir
+    Path directory;
+
+    @AfterEach
+    void stop() throws IOException {
+        nodes.close();
+    }
+
+    @Test
+    void createsAClusterAndChangesNothingWhenRepeated() throws IOException {
+        List<String> all = nodes.start(3, "--min-replicas-to-ack", "1");
+        Path layout = layout("\uFEFF# One shard\r\n\r\n" + String.join(" \t", all) + " \r\n");
+        for (String node : all) {
+            assertEquals(node + " has joined\n", join(layout, node).exited(0).out());
+        }
+        awaitText("counting_replicas:2", () -> call(all.get(0), "INFO", "replication"));
+        for (String node : all) {
+            String messages = join(layout, node).exited(0).messages();
+            assertTrue(!messages.contains("assigned") && !messages.contains("is now"), messages);
+        }
+
+        cluster("resize", all.subList(0, 2)).exited(1).assertOneLine(all.get(2), "a shard that has slots");
+        assertTrue(call(all.get(0), "CLUSTER", "INFO").contains("cluster_known_nodes:3"));
+    }
+
+    @Test
+    void neverMergesClusters() throws IOException {
+        List<String> all = nodes.start(2);
+        for (String node : all) {
+            cluster("create", List.of(node)).exited(0);
+            call(node, "SET", "key", node);
+        }
+        join(layout(String.join(" ", all)), all.get(1)).exited(1).assertOneLine("belongs to another cluster");
+        cluster("resize", all, "--shards", 2).exited(1).assertOneLine("belongs to another cluster");
+        for (String node : all) {
+            assertTrue(call(node, "CLUSTER", "INFO").contains("cluster_known_nodes:1"));
+            assertEquals(node, call(node, "GET", "key"));
+        }
+    }
+
+    @Test
+    void refusesBadInput() throws IOException {
+        String node = nodes.add(RunningServer.inMemory());
+        join(directory.resolve("absent"), node).exited(1).assertOneLine("absent");
+        join(layout(""), node).exited(1).assertOneLine("does not list " + node);
+        join(layout(node + " 127.0.0.1"), node).exited(1).assertOneLine("expected HOST:PORT");
+        join(layout(node + "\n" + node), node).exited(1).assertOneLine("listed twice");
+        join(layout(node), node).exited(1).assertOneLine("is not a cluster node");
+        CommandRun.of("join", "--layout", layout(node), "--sentinel", node, node)
+                .exited(1)
+                .assertOneLine("check that it is a Sentinel");
+        CommandRun.of("join", "--layout", layout(node), "--sentinel", "127.0.0.1:" + FreePort.find(), node)
+                .exited(1)
+                .assertOneLine("has no min-replicas-to-ack");
+    }
+
+    private Path layout(String text) throws IOException {
+        return Files.writeString(directory.resolve("layout"), text);
+    }
+
+    private static CommandRun join(Path layout, String node) {
+        return CommandRun.of("join", "--layout", layout, "--timeout", 180, node);
+    }
+}
