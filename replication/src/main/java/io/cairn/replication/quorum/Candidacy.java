@@ -136,7 +136,7 @@ public final class Candidacy {
 
     /** Whether a report is from before the fence, so that the WAL of its sender may have grown since. */
     boolean isOutdated(Report report) {
-        return epoch == null || epoch.isAfter(report.fence());
+        return epoch == null || !report.isFencedAt(epoch);
     }
 
     /**

@@ -47,7 +47,7 @@ public record Election(
         for (Report report : reports) {
             Membership known = report.membership();
             newest = known != null && known.isNewerThan(newest) ? known : newest;
-            if (!epoch.isAfter(report.fence())) {
+            if (report.isFencedAt(epoch)) {
                 heard.add(report.node());
                 if (!report.mayHaveLostTail()) {
                     intact.add(report.node());
@@ -69,7 +69,7 @@ public record Election(
         for (Report report : reports) {
             best = (isBestEffort || !report.mayHaveLostTail()) && report.isAheadOf(best) ? report : best;
         }
-        if (!missing.isEmpty() || epoch.isAfter(own.fence())) {
+        if (!missing.isEmpty() || !own.isFencedAt(epoch)) {
             return new Election(Step.FENCE, newest, best, missing, false);
         }
         return new Election(best.isAheadOf(own) ? Step.FETCH : Step.LEAD, newest, best, missing, isBestEffort);

@@ -696,6 +696,7 @@ public final class Leader {
             long offset = followers.committed(now, acks, voter.acknowledgeable(now.epoch()));
             if (offset >= 0) {
                 unconfirmedStart = -1;
+                greeted.clear();
                 host.committed(offset);
                 inherit(0);
             }

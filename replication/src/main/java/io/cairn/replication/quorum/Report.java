@@ -39,6 +39,11 @@ public record Report(
                 : adopted().isAfter(other.adopted());
     }
 
+    /** Whether the node acknowledges nothing in the epochs before the given one. */
+    boolean isFencedAt(Epoch epoch) {
+        return !epoch.isAfter(fence);
+    }
+
     /** Whether the node knows that its acknowledgements count. Until then they do not. */
     public boolean isMember() {
         return membership != null && membership.contains(node);
