@@ -2,6 +2,7 @@ package io.cairn.engine.directory;
 
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.time.Clock;
@@ -143,5 +144,10 @@ public record EngineOptions(
         byte[] bytes = new byte[20];
         RANDOM.nextBytes(bytes);
         return HexFormat.of().formatHex(bytes);
+    }
+
+    /** The off-heap memory that the caches share with other users. */
+    public MemoryPool memoryPool() {
+        return rocks().pool();
     }
 }

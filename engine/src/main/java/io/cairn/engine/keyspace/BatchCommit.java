@@ -3,6 +3,7 @@ package io.cairn.engine.keyspace;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
+import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,8 @@ final class BatchCommit implements Commit {
     private boolean exclusive;
     private boolean changesLibraries;
     private boolean serves;
+    private @Nullable LiveSize size;
+    private LiveSize.@Nullable Change sizeChange;
 
     /** Creates the commit for the given components of the batch with ID {@code owner}. */
     BatchCommit(
@@ -70,8 +73,34 @@ final class BatchCommit implements Commit {
         }
         metas.writeTo(into, trash, entry -> isFlushed(current.state(), entry));
         elements.drainTo(into, context.watches().listeners());
-        trash.writeTo(into, layout.emptied(current.state()));
+        size = current.liveSize();
+        LiveSize.Change change = size == null ? null : new LiveSize.Change(new RowSizes(), new ArrayList<>(0));
+        sizeChange = change;
+        trash.writeTo(into, layout.emptied(current.state()), change);
+        AccessTable table = context.accessTable();
+        if (table != null || change != null) {
+            account(current.state(), table, change);
+        }
         return this;
+    }
+
+    /** Records the changes for eviction on disk. */
+    private void account(AppliedState state, @Nullable AccessTable table, LiveSize.@Nullable Change change) {
+        for (int i = 0; i < metas.size(); i++) {
+            MetaOverlay.Entry entry = metas.entry(i);
+            byte[] left = entry.changed() && isFlushed(state, entry) ? null : entry.row;
+            if (entry.changed() && table != null) {
+                table.committed(entry.hash, entry.original, left);
+            }
+            if (entry.changed() && change != null) {
+                change.sizes().addKey(-1, entry.key.length, entry.original);
+                change.sizes().addKey(1, entry.key.length, left);
+            }
+        }
+        if (change != null) {
+            elements.of(Family.ROWS).addChanges(change.sizes());
+            elements.of(Family.SCORES).addChanges(change.sizes());
+        }
     }
 
     private boolean isFlushed(AppliedState state, MetaOverlay.Entry entry) {
@@ -80,6 +109,8 @@ final class BatchCommit implements Commit {
 
     /** Releases the rows, which may be large, since the next batch may be a long time away. */
     void clear() {
+        size = null;
+        sizeChange = null;
         RowBatch used = rows;
         if (used != null && used.size() > 0) {
             used.clear();
@@ -145,6 +176,9 @@ final class BatchCommit implements Commit {
 
     @Override
     public void committed(long offset) {
+        if (size != null && sizeChange != null) {
+            size.committed(sizeChange, context.keyspace().state());
+        }
         events.committed(offset, replayedTo);
     }
 }

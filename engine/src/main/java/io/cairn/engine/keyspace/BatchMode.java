@@ -12,6 +12,7 @@ public final class BatchMode {
     private boolean stream;
     private boolean importing;
     private boolean quiet;
+    private boolean quietWrites;
     private boolean lacksReplicas;
 
     BatchMode(EngineContext context) {
@@ -36,6 +37,10 @@ public final class BatchMode {
 
     boolean isQuiet() {
         return quiet;
+    }
+
+    boolean areWritesQuiet() {
+        return quietWrites;
     }
 
     /**
@@ -86,6 +91,7 @@ public final class BatchMode {
 
     /** Sets whether subsequent reads leave the keys' LRU and LFU state unchanged. */
     public void quiet(boolean now) {
+        quietWrites = now;
         quiet = now || context.usageForm().changesOnly();
     }
 

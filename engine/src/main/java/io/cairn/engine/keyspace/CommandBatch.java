@@ -483,9 +483,18 @@ public final class CommandBatch {
             row = lookup(namespace, key, hash, withValue);
         }
         if (row == null || !mode.isHidden(row)) {
+            accessed(hash, row, mode.isQuiet());
             return row;
         }
         return writing && holds(hash) ? write(db, key) : null;
+    }
+
+    /** Records an access for eviction on disk. The in-memory store does that itself. */
+    private void accessed(int hash, byte @Nullable [] row, boolean isQuiet) {
+        AccessTable table = context.accessTable();
+        if (table != null && row != null && !isQuiet && !access.isDryRun()) {
+            table.accessed(hash, row);
+        }
     }
 
     /** Like {@link #peekHead}, but also returns expired keys. */
@@ -586,6 +595,7 @@ public final class CommandBatch {
             RowStore store = current().store();
             byte[] stored = access.meta(hash, namespace, key, false, false);
             entry = metas.add(hash, db, namespace, key, stored, store.copiesRows());
+            accessed(hash, stored, mode.areWritesQuiet());
             if (entry.original != null && store.copiesRows()) {
                 wants.countLoaded(entry.original);
             }

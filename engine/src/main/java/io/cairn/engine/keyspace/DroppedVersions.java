@@ -3,8 +3,11 @@ package io.cairn.engine.keyspace;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DroppedVersions {
     private final List<Long> allocated = new ArrayList<>();
-    private final List<Long> early = new ArrayList<>();
+    private final Map<Long, RowSizes> early = new HashMap<>(0); // with the rows that were ingested
     private final List<Long> ofElements = new ArrayList<>();
     private @Nullable Set<Long> dropped; // filled while the batch is serialized
     private @Nullable Set<Long> kept;
@@ -31,8 +34,8 @@ final class DroppedVersions {
      * Records an allocated version that is already marked as garbage in the store. The mark is removed if a key refers
      * to the version at commit.
      */
-    long allocatedEarly(long version) {
-        early.add(version);
+    long allocatedEarly(long version, RowSizes ingested) {
+        early.put(version, ingested);
         return allocated(version);
     }
 
@@ -40,6 +43,11 @@ final class DroppedVersions {
     long ofElements(long version) {
         ofElements.add(version);
         return version;
+    }
+
+    /** Whether the store is known to have no rows of a version, because it is the one that was allocated last. */
+    boolean isUnwritten(long version) {
+        return !allocated.isEmpty() && allocated.get(allocated.size() - 1) == version && !early.containsKey(version);
     }
 
     /** Returns the number of versions allocated so far. */
@@ -76,14 +84,14 @@ final class DroppedVersions {
         return all;
     }
 
-    /** Writes the garbage marks, including those of the {@code emptied} namespaces. */
-    void writeTo(RowBatch into, List<Integer> emptied) {
+    /** Writes the garbage marks, including those of the {@code emptied} namespaces, and reports them to {@code size}. */
+    void writeTo(RowBatch into, List<Integer> emptied, LiveSize.@Nullable Change size) {
         Set<Long> garbage = dropped == null ? new HashSet<>() : dropped;
         garbage.addAll(allocated);
         if (kept != null) {
             garbage.removeAll(kept);
             ofElements.stream().filter(kept::contains).forEach(into::begins);
-            early.stream()
+            early.keySet().stream()
                     .filter(kept::contains)
                     .forEach(version -> into.delete(Family.SYSTEM, SystemRows.trashedVersion(version)));
         }
@@ -92,6 +100,11 @@ final class DroppedVersions {
         }
         for (int namespace : emptied) {
             into.put(Family.SYSTEM, SystemRows.trashedNamespace(namespace), SystemRows.EMPTY);
+        }
+        if (size != null) {
+            allocated.stream().map(early::get).filter(Objects::nonNull).forEach(size.sizes()::add);
+            garbage.forEach(version -> size.dropped().add(new LiveSize.Dropped(false, version)));
+            emptied.forEach(namespace -> size.dropped().add(new LiveSize.Dropped(true, namespace)));
         }
         dropped = null;
         kept = null;

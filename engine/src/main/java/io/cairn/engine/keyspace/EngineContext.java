@@ -62,6 +62,7 @@ public final class EngineContext {
     private volatile boolean followed;
     private volatile long announcedTo = -1;
     private volatile UsageClock.Form usageForm = UsageClock.LAST_USED;
+    private volatile @Nullable AccessTable accessTable;
 
     private volatile ChangeListener changes = ChangeListener.NONE;
     private volatile Consumer<Keyspace> onReplacement = keyspace -> {};
@@ -370,7 +371,7 @@ public final class EngineContext {
         announcedTo = position;
     }
 
-    /** Returns which access statistics (LRU or LFU) the memory engine keeps. */
+    /** Returns which access statistics (LRU or LFU) are kept. */
     public UsageClock.Form usageForm() {
         return usageForm;
     }
@@ -378,6 +379,16 @@ public final class EngineContext {
     /** Sets {@link #usageForm()}, effective from the janitor's next round. */
     public void usageForm(UsageClock.Form next) {
         usageForm = next;
+    }
+
+    /** Returns the access statistics of the disk store, or null if it has no size limit. */
+    public @Nullable AccessTable accessTable() {
+        return accessTable;
+    }
+
+    /** Sets {@link #accessTable()}. */
+    public void accessTable(@Nullable AccessTable table) {
+        accessTable = table;
     }
 
     /**

@@ -6,7 +6,7 @@ import io.cairn.engine.rows.UsageClock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The LRU and LFU statistics of keys. They are available only with the memory engine.
+ * The LRU and LFU statistics of keys. The disk store has them only while it has a size limit.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -14,17 +14,19 @@ public final class KeyAccessStats {
     private final EngineContext context;
     private final CommandBatch batch;
     private final @Nullable KeyUsage usage;
+    private final @Nullable AccessTable table;
 
     /** Creates a view of the statistics of a batch's keyspace. */
     public KeyAccessStats(CommandBatch batch) {
         this.context = batch.context();
         this.batch = batch;
         this.usage = context.keyspace().store().usage();
+        this.table = context.accessTable();
     }
 
     /** Returns whether statistics are available. */
     public boolean isKnown() {
-        return usage != null;
+        return usage != null || table != null;
     }
 
     /** Returns whether the statistics are access frequencies (LFU) rather than last access times (LRU). */
@@ -34,6 +36,9 @@ public final class KeyAccessStats {
 
     /** Seconds since the key was used. */
     public long idleSeconds(int db, byte[] key) {
+        if (table != null) {
+            return table.idleSeconds(hash(db, key), batch.nowMillis());
+        }
         KeyUsage known = usage;
         Integer found = find(db, key);
         return known == null || found == null ? 0 : known.clock().idleSeconds(found);
@@ -41,11 +46,18 @@ public final class KeyAccessStats {
 
     /** Returns the key's access frequency counter, 0 to 255. */
     public int frequency(int db, byte[] key) {
+        if (table != null) {
+            return table.level(hash(db, key));
+        }
         KeyUsage known = usage;
         Integer found = find(db, key);
         return known == null
                 ? 0
                 : known.clock().frequency(found == null ? known.clock().ofFrequency(0) : found);
+    }
+
+    private int hash(int db, byte[] key) {
+        return KeyHash.of(batch.namespace(db, key), key);
     }
 
     private @Nullable Integer find(int db, byte[] key) {
@@ -57,17 +69,26 @@ public final class KeyAccessStats {
      * Sets the statistics of a key that the batch is restoring: its idle time or, if that is negative, its frequency.
      */
     public void restored(int db, byte[] key, long idleSeconds, int frequency) {
-        KeyUsage known = usage;
-        if (known == null || isFrequency() == (idleSeconds >= 0)) {
+        if (!isKnown() || isFrequency() == (idleSeconds >= 0)) {
             return;
         }
         int namespace = batch.namespace(db, key);
-        UsageClock clock = known.clock();
-        int next = idleSeconds >= 0 ? clock.ofIdleSeconds(idleSeconds) : clock.ofFrequency(frequency);
+        int hash = hash(db, key);
         batch.whenEnded(new Outcome() {
             @Override
             public void committed(long offset) {
-                known.usage(KeyHash.of(namespace, key), namespace, key, next);
+                if (usage != null) {
+                    UsageClock clock = usage.clock();
+                    usage.usage(
+                            hash,
+                            namespace,
+                            key,
+                            idleSeconds >= 0 ? clock.ofIdleSeconds(idleSeconds) : clock.ofFrequency(frequency));
+                } else if (table != null && idleSeconds >= 0) {
+                    table.idleSeconds(hash, idleSeconds, batch.nowMillis());
+                } else if (table != null) {
+                    table.level(hash, frequency);
+                }
             }
 
             @Override

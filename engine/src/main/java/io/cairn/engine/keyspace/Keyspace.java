@@ -16,6 +16,7 @@ import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -59,6 +60,7 @@ public final class Keyspace implements AutoCloseable {
     private final @Nullable Wal wal;
     private final AppliedState state;
     private final Versions versions;
+    private final AtomicReference<@Nullable LiveSize> liveSize; // shared by the keyspaces that have the same rows
     private final ReentrantLock commitLock;
     private final ReentrantLock appendLock = new ReentrantLock(); // taken last; serializes WAL appends
     private long identityChanges; // since the start; this and the next are guarded by commitLock
@@ -71,13 +73,19 @@ public final class Keyspace implements AutoCloseable {
 
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
     public Keyspace(RowStore store, @Nullable Wal wal, AppliedState state) {
-        this(store, wal, state, new Versions(state.versions()), new ReentrantLock());
+        this(store, wal, state, new Versions(state.versions()), new AtomicReference<>(), new ReentrantLock());
         state.storedIn(store);
         markUnknown();
     }
 
     private Keyspace(
-            RowStore store, @Nullable Wal wal, AppliedState state, Versions versions, ReentrantLock commitLock) {
+            RowStore store,
+            @Nullable Wal wal,
+            AppliedState state,
+            Versions versions,
+            AtomicReference<@Nullable LiveSize> liveSize,
+            ReentrantLock commitLock) {
+        this.liveSize = liveSize;
         this.store = store;
         this.wal = wal;
         this.state = state;
@@ -112,7 +120,7 @@ public final class Keyspace implements AutoCloseable {
      * still uses this one cannot write concurrently.
      */
     public Keyspace with(Wal other) {
-        Keyspace same = new Keyspace(store, other, state, versions, commitLock);
+        Keyspace same = new Keyspace(store, other, state, versions, liveSize, commitLock);
         same.divergence = divergence;
         return same;
     }
@@ -134,7 +142,7 @@ public final class Keyspace implements AutoCloseable {
      * @param keys the key count of each slot; the slots use the most recently reserved namespaces
      */
     public Keyspace inSlots(int[] keys, int[] expires) {
-        Keyspace same = new Keyspace(store, wal, state.inSlots(keys, expires), versions, commitLock);
+        Keyspace same = new Keyspace(store, wal, state.inSlots(keys, expires), versions, liveSize, commitLock);
         same.divergence = divergence;
         return same;
     }
@@ -171,6 +179,16 @@ public final class Keyspace implements AutoCloseable {
     /** The rows. */
     public RowStore store() {
         return store;
+    }
+
+    /** The size of the live data, or null if it is not tracked. */
+    public @Nullable LiveSize liveSize() {
+        return liveSize.get();
+    }
+
+    /** Starts or stops tracking the size. Only batches that begin afterwards report their changes correctly. */
+    public void liveSize(@Nullable LiveSize size) {
+        liveSize.set(size);
     }
 
     /** Starts warming the store's caches in the background. */
@@ -236,12 +254,23 @@ public final class Keyspace implements AutoCloseable {
      */
     public boolean isBehind() {
         Wal log = wal;
-        return store.isBehind() || log != null && log.isBehind();
+        return store.isBehind() || log != null && log.isBehind() || isMeasuringBehind();
+    }
+
+    private boolean isMeasuringBehind() {
+        LiveSize size = liveSize();
+        return size != null && size.isMeasuringBehind();
+    }
+
+    /** Returns whether clients must wait, without locks, because they write faster than keys are evicted. */
+    public boolean isEvictionBehind() {
+        LiveSize size = liveSize();
+        return size != null && size.isEvictionBehind();
     }
 
     /** Waits until the store has caught up and has headroom for clients. The caller must hold no locks. */
     public void awaitRows() {
-        while (store.isNearlyBehind()) {
+        while (store.isNearlyBehind() || isMeasuringBehind()) {
             LockSupport.parkNanos(this, BEHIND_NANOS);
         }
     }
@@ -479,6 +508,16 @@ public final class Keyspace implements AutoCloseable {
         commitLock.lock();
         try {
             return work.get();
+        } finally {
+            commitLock.unlock();
+        }
+    }
+
+    /** Runs {@code work}, which must be quick, while no commit is in progress. */
+    public void runBetweenCommits(Runnable work) {
+        commitLock.lock();
+        try {
+            work.run();
         } finally {
             commitLock.unlock();
         }

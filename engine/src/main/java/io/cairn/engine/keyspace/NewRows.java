@@ -29,6 +29,7 @@ public final class NewRows implements AutoCloseable {
 
     private final CommandBatch batch;
     private final @Nullable RowFiles files;
+    private final RowSizes ingested = new RowSizes();
     private long heldBytes;
 
     /** Creates a destination for about {@code count} rows. */
@@ -58,7 +59,7 @@ public final class NewRows implements AutoCloseable {
                 keyspace.ended(version);
             }
         });
-        return batch.trash.allocatedEarly(version);
+        return batch.trash.allocatedEarly(version, ingested);
     }
 
     /** Puts a row. */
@@ -67,6 +68,7 @@ public final class NewRows implements AutoCloseable {
             batch.rows().putNew(family, key, value);
         } else {
             files.put(family, key, value);
+            ingested.addRow(1, family, key, value.length);
             hold(files.heapBytes());
         }
     }

@@ -9,6 +9,7 @@ import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
@@ -111,7 +112,30 @@ public final class RowAccess {
 
     private void changeRow(Family family, byte[] key, byte[] value, boolean isNew) {
         wants.countRowChange(key, value);
-        wants.count(-rows.of(family).put(key, value, isNew, undo));
+        RowOverlay overlay = rows.of(family);
+        boolean isMeasured =
+                access.keyspace().liveSize() != null && family != Family.SYSTEM && overlay.find(key) == null;
+        int storedBytes = isMeasured && !isNew ? storedBytes(family, key, value) : -1;
+        long freed = overlay.put(key, value, isNew, undo);
+        if (isMeasured) {
+            overlay.lastReplaces(storedBytes);
+        }
+        wants.count(-freed);
+    }
+
+    /** The length of the row that a change replaces, or -1. Most commands have just read it, so it is cached. */
+    private int storedBytes(Family family, byte[] key, byte[] next) {
+        if (trash.isUnwritten(ByteBuffer.wrap(key).getLong())) {
+            return -1;
+        }
+        if (next == RowChanges.DELETED && !RowSizes.countsValue(family, key)) {
+            return 0; // only existing rows are deleted from the score index
+        }
+        if (access.isDryRun()) {
+            access.row(family, key, false);
+            return -1;
+        }
+        return access.keyspace().store().valueBytes(family, key, access.readOptions());
     }
 
     /** A cursor over rows of any family as the batch sees them (EXPIRES: only what is committed). */

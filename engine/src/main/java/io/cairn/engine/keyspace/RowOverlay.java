@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class RowOverlay implements NewerRows, UndoLog.Target {
     private static final int INITIAL = 64;
     private static final int DRAWS_MAX = 16;
+    private static final int[] NO_LENGTHS = new int[0];
 
     /** Up to this many cursors per batch, scanning is cheaper than sorting all rows. */
     private static final int CURSORS_WITHOUT_ORDER = 8;
@@ -34,6 +35,7 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
     private RowChanges changes = new RowChanges(INITIAL);
     private int[] slots = new int[2 * INITIAL];
     private int[] undoPositions = new int[INITIAL];
+    private int[] storedBytes = NO_LENGTHS; // of the rows that are replaced, while the live size is tracked
     private int puts;
     private int cursors;
     private @Nullable TreeMap<byte[], byte[]> ordered;
@@ -113,6 +115,22 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
         }
         puts += value == RowChanges.DELETED ? 0 : 1;
         return undo.save(this, entry, null);
+    }
+
+    /** Records the length of the stored row, or -1 if there is none, for the key that was added last. */
+    void lastReplaces(int bytes) {
+        if (storedBytes.length < changes.size()) {
+            storedBytes = Arrays.copyOf(storedBytes, undoPositions.length);
+        }
+        storedBytes[changes.size() - 1] = bytes;
+    }
+
+    /** Adds the new rows, and subtracts those that they replace. */
+    void addChanges(RowSizes sizes) {
+        for (int i = 0; i < Math.min(changes.size(), storedBytes.length); i++) {
+            sizes.addRow(-1, family, changes.key(i), storedBytes[i]);
+            sizes.addRow(1, family, changes.key(i), changes.row(i) == RowChanges.DELETED ? -1 : changes.row(i).length);
+        }
     }
 
     private void replace(int entry, byte[] value) {
@@ -241,6 +259,7 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
         if (slots.length > 2 * RowChanges.KEPT) { // even if everything was rolled back
             slots = new int[2 * INITIAL];
             undoPositions = new int[INITIAL];
+            storedBytes = NO_LENGTHS;
         } else if (!changes.isEmpty()) {
             Arrays.fill(slots, 0);
         }

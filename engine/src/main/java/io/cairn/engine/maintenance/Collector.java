@@ -51,6 +51,7 @@ public final class Collector {
 
     private final EngineContext context;
     private final SortedPrefetch prefetch;
+    private final DroppedRows dropped;
 
     // A run of consecutive deleted versions that may still occupy disk space: its store, the range [first, end) and its
     // size.
@@ -63,6 +64,11 @@ public final class Collector {
     private volatile int marksFound; // by the current run, or by the last one if it left work
 
     public Collector(EngineContext context) {
+        this(context, new DroppedRows(context));
+    }
+
+    Collector(EngineContext context, DroppedRows dropped) {
+        this.dropped = dropped;
         this.context = context;
         this.prefetch = new SortedPrefetch(new RowPrefetcher(context));
     }
@@ -105,7 +111,7 @@ public final class Collector {
         return isMore;
     }
 
-    private static List<byte[]> marks(Keyspace keyspace, byte kind, int max) {
+    private List<byte[]> marks(Keyspace keyspace, byte kind, int max) {
         List<byte[]> marks = new ArrayList<>();
         byte[] from = {kind};
         byte[] to = {(byte) (kind + 1)};
@@ -117,6 +123,7 @@ public final class Collector {
         if (!marks.isEmpty()) {
             // A mark becomes visible before the other rows of its commit, which must be collected too.
             keyspace.awaitCommit();
+            dropped.measure(keyspace);
         }
         return marks;
     }
@@ -124,7 +131,7 @@ public final class Collector {
     /** Collects the leading versions that fit in one batch, and returns their number. */
     private int collectVersions(Keyspace keyspace, List<byte[]> marks) {
         context.steps().at(Step.BEFORE_COLLECT);
-        prefetch.run(() -> marks, mark -> loadFirstRows(keyspace.store(), version(mark)));
+        prefetch.run(() -> marks, mark -> DroppedRows.loadFirstRows(keyspace.store(), version(mark)));
         List<Long> bytes = new ArrayList<>();
         keyspace.maintain(batch -> {
             List<RowRange> large = new ArrayList<>();
@@ -140,17 +147,6 @@ public final class Collector {
         });
         reclaim(keyspace.store(), marks, bytes);
         return bytes.size();
-    }
-
-    /** Loads the blocks at which a version begins. Those of a small version hold all of its rows. */
-    private static void loadFirstRows(RowStore store, long version) {
-        byte[] from = SystemRows.versionStart(version);
-        byte[] to = SystemRows.versionStart(version + 1);
-        for (Family family : List.of(Family.ROWS, Family.SCORES)) {
-            try (RowCursor cursor = store.cursor(family, from, to, ReadOptions.PREFETCH)) {
-                cursor.seekToFirst();
-            }
-        }
     }
 
     /**

@@ -23,7 +23,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the memory limit of the memory engine: a primary evicts keys and logs each deletion.
+ * Enforces the memory limit of the memory engine: a primary evicts keys and logs each deletion. The
+ * {@link DiskEvictor} uses the same settings, deletion and statistics.
  *
  * <p>Eviction runs in write batches, and in the janitor when there are no writes or they do not free enough. Each call
  * does a bounded amount of work and evicts only keys whose lock stripes are free. A replica never evicts on its own.
@@ -76,7 +77,7 @@ public final class Evictor {
     private volatile boolean failing;
     private final AtomicLong currentExceededMillis = new AtomicLong();
     private final AtomicLong totalExceededMillis = new AtomicLong();
-    private long lastExceededAtMillis = -1; // confined to the janitor
+    private long lastExceededAtMillis = -1; // confined to the thread that evicts in the background
 
     public Evictor(EngineContext context) {
         this.context = context;
@@ -129,18 +130,31 @@ public final class Evictor {
         return usage == null ? 0 : usage.bytes() - pendingBytes - settings.maxBytes();
     }
 
-    /** Runs one round of eviction in the caller's private batch and returns whether more may be needed. */
-    boolean runOnce(CommandBatch batch) {
-        if (!isExceeded()) {
-            lastExceededAtMillis = -1;
-            currentExceededMillis.set(0);
-            return false;
-        }
+    /** Records whether the limit is exceeded now. */
+    void exceeded(boolean isExceeded) {
         long nowMillis = context.clock().monotonicMillis();
         long elapsed = lastExceededAtMillis < 0 ? 0 : nowMillis - lastExceededAtMillis;
-        lastExceededAtMillis = nowMillis;
-        currentExceededMillis.addAndGet(elapsed);
-        totalExceededMillis.addAndGet(elapsed);
+        lastExceededAtMillis = isExceeded ? nowMillis : -1;
+        if (isExceeded) {
+            currentExceededMillis.addAndGet(elapsed);
+            totalExceededMillis.addAndGet(elapsed);
+        } else {
+            currentExceededMillis.set(0);
+        }
+    }
+
+    /** Counts keys whose eviction is committed. */
+    void evicted(int keys) {
+        evicted.add(keys);
+    }
+
+    /** Runs one round of eviction in the caller's private batch and returns whether more may be needed. */
+    boolean runOnce(CommandBatch batch) {
+        boolean isExceeded = isExceeded();
+        exceeded(isExceeded);
+        if (!isExceeded) {
+            return false;
+        }
         long before = evicted();
         batch.begin();
         try {
@@ -171,7 +185,7 @@ public final class Evictor {
             List<Candidate> candidates = candidates(batch, now, usage);
             long freed = 0;
             for (int i = 0; i < candidates.size() && wanted > freed; i++) {
-                long bytes = delete(batch, candidates.get(i), now, usage);
+                long bytes = free(batch, candidates.get(i), now, usage);
                 freed += bytes;
                 keys += bytes > 0 ? 1 : 0;
             }
@@ -182,13 +196,15 @@ public final class Evictor {
             }
         }
         evicted.add(keys);
-        failing = keys == 0 && wanted > 0 && !isAnythingLeft(now);
+        failing = keys == 0 && wanted > 0 && eligibleKeys(now) == 0;
     }
 
-    /** Returns whether any key is eligible, even if it is locked now or is being evicted by another batch. */
-    private boolean isAnythingLeft(Settings now) {
+    /** Returns the number of keys that the policy may evict, even if they are locked now. */
+    long eligibleKeys(Settings now) {
         AppliedState state = context.keyspace().state();
-        return IntStream.range(0, state.databases()).anyMatch(db -> eligible(state, db, now) > 0);
+        return IntStream.range(0, state.databases())
+                .mapToLong(db -> now.onlyExpiring() ? state.seenExpires(db) : state.seenKeys(db))
+                .sum();
     }
 
     private static long eligible(AppliedState state, int db, Settings now) {
@@ -203,16 +219,15 @@ public final class Evictor {
         }
     }
 
-    private long delete(CommandBatch batch, Candidate candidate, Settings now, KeyUsage usage) {
-        int db = candidate.db();
-        byte[] key = candidate.key();
+    /** Evicts a key unless it is locked or not eligible. Returns its meta row or the head of that, or else null. */
+    byte @Nullable [] delete(CommandBatch batch, int db, byte[] key, Settings now) {
         if (context.keyspace().state().isArriving(key) || !batch.tryLock(db, key)) {
-            return 0;
+            return null;
         }
-        byte[] row = batch.write(db, key); // deletes the key if it has expired
+        byte[] row = batch.writeHead(db, key); // deletes the key if it has expired
         batch.endUnit();
         if (row == null || now.onlyExpiring() && MetaRow.expireAtMillis(row) == MetaRow.NO_EXPIRY) {
-            return 0;
+            return null;
         }
         batch.beginUnit(true);
         batch.set(db, key, null);
@@ -220,6 +235,16 @@ public final class Evictor {
         batch.events().notify(Event.EVICTED, "evicted", db, key);
         batch.endUnit();
         context.changedAside(db, key);
+        return row;
+    }
+
+    /** Evicts a key, and returns the memory that this frees. */
+    private long free(CommandBatch batch, Candidate candidate, Settings now, KeyUsage usage) {
+        byte[] key = candidate.key();
+        byte[] row = delete(batch, candidate.db(), key, now);
+        if (row == null) {
+            return 0;
+        }
         long elements = MetaRow.inRows(row) ? usage.bytesOf(MetaRow.version(row)) : 0;
         if (elements > 0) {
             synchronized (pending) {

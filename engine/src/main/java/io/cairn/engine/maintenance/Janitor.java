@@ -8,7 +8,6 @@ import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.rows.KeyUsage;
 import io.cairn.engine.rows.StoreFullException;
-import io.cairn.wal.PeriodicTask;
 import io.cairn.wal.time.Clock;
 import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
@@ -18,7 +17,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code free-space} monitors free disk space and refuses writes when it is too low. It runs ten times per second
  *       and wakes the other tasks if anything was written or a key has expired. On an idle server it runs once per
  *       second, or when a key expires.
- *   <li>{@code janitor} expires and evicts keys.
+ *   <li>{@code janitor} expires keys, and evicts them from the memory engine. The {@link DiskEvictor} has its own threads.
  *   <li>{@code log-retention} flushes rows, and deletes old WAL segments and expired {@link ReplacedData}.
  *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
  *   <li>{@code idle-compaction} reclaims the space of deleted rows when there are too few writes to do so, and rewrites
@@ -59,6 +57,8 @@ public final class Janitor {
     private final TtlStatistics ttlStatistics;
     private final CommandBatch evicting;
     private final Collector collector;
+    private final DroppedRows dropped;
+    private final DiskEvictor diskEvictor;
     private final Scrubber scrubber;
     private final ReplacedData replaced;
     private final Task deletions;
@@ -84,7 +84,9 @@ public final class Janitor {
         expirer = new Expirer(context);
         ttlStatistics = new TtlStatistics(context);
         evicting = new CommandBatch(context, true);
-        collector = new Collector(context);
+        dropped = new DroppedRows(context);
+        collector = new Collector(context, dropped);
+        diskEvictor = new DiskEvictor(context, evictor, dropped, data, options.memoryPool());
         LogRetentionTask retention = new LogRetentionTask(active, context, options, space);
         deletions = new Task("janitor", () -> IDLE_MILLIS, context, this::deleteKeys);
         others = List.of(
@@ -152,6 +154,11 @@ public final class Janitor {
         return collector.uncollected();
     }
 
+    /** Returns the enforcement of the disk store's size limit. */
+    public DiskEvictor diskEvictor() {
+        return diskEvictor;
+    }
+
     /** Returns the scrubber. */
     public Scrubber scrubber() {
         return scrubber;
@@ -187,6 +194,7 @@ public final class Janitor {
 
     public void start() {
         all.forEach(task -> task.thread.start());
+        diskEvictor.start();
     }
 
     /** Runs all pending work on the calling thread, task by task. For use when the threads are not started. */
@@ -239,7 +247,7 @@ public final class Janitor {
             usage.clock().at(clock.monotonicMillis(), context.usageForm());
         }
         boolean hasMoreToExpire = runSlice(() -> expires && expirer.runOnce());
-        boolean hasMoreToEvict = runSlice(() -> evictor.runOnce(evicting));
+        boolean hasMoreToEvict = usage != null && runSlice(() -> evictor.runOnce(evicting));
         ttlStatistics.runOnce();
         return hasMoreToExpire || hasMoreToEvict;
     }
@@ -284,57 +292,10 @@ public final class Janitor {
     public void close() {
         closed = true;
         all.forEach(task -> task.thread.stop());
+        diskEvictor.stop();
+        dropped.close();
         context.keyspace().store().cancelCompactions();
         all.forEach(task -> task.thread.join());
-    }
-
-    /** Does a bounded amount of work and returns whether there is more. */
-    @FunctionalInterface
-    interface Round {
-        boolean run() throws IOException;
-    }
-
-    /** A periodic task that is retried after any failure, and that can be woken after a write. */
-    static final class Task {
-        final PeriodicTask thread;
-        private final String name;
-        private final EngineContext context;
-        private final Round round;
-        private volatile long offset = -1; // applied offset at the start of the last round
-        private @Nullable String lastFailure; // a persistent failure is logged only once
-
-        Task(String name, LongSupplier delayMillis, EngineContext context, Round round) {
-            this.name = name;
-            this.context = context;
-            this.round = round;
-            thread = new PeriodicTask(name, delayMillis, this::run);
-        }
-
-        private boolean run() {
-            Keyspace keyspace = context.keyspace();
-            offset = keyspace.state().offset();
-            try {
-                boolean hasMore = round.run();
-                lastFailure = null;
-                return hasMore;
-            } catch (StoreFullException e) {
-                // The start and end of a full disk are logged elsewhere.
-                LOG.debug("background task is waiting for disk space", e);
-            } catch (IOException | RuntimeException | Error e) { // an out-of-memory condition may be transient
-                // A failure is expected if the keyspace has been replaced.
-                if (context.keyspace() == keyspace && !e.toString().equals(lastFailure)) {
-                    LOG.error("background task failed; will retry thread={}", name, e);
-                    lastFailure = e.toString();
-                }
-            }
-            return false;
-        }
-
-        /** Starts the next round if anything has been written since the last one started. */
-        void wakeIfWritten() {
-            if (context.keyspace().state().offset() != offset) {
-                thread.wake();
-            }
-        }
+        diskEvictor.close();
     }
 }

@@ -34,6 +34,11 @@ public final class JoinedCursor implements RowCursor {
         return SplitRow.isHead(row) ? SplitRow.join(row, valueRow()) : row;
     }
 
+    @Override
+    public byte[] head() {
+        return metas.value();
+    }
+
     /** Returns the value row of the current key, or null if it has none. */
     public byte @Nullable [] valueRow() {
         byte[] key = metas.key();

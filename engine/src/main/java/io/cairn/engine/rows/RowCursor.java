@@ -78,6 +78,11 @@ public interface RowCursor extends AutoCloseable {
         return new Pick(count, pickedKey, pickedValue);
     }
 
+    /** Like {@link #value}, but may return the {@linkplain SplitRow head} of a meta row instead of reading its value. */
+    default byte[] head() {
+        return value();
+    }
+
     /** The length of the current value. */
     default int valueBytes() {
         return value().length;

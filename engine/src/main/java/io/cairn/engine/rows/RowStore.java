@@ -28,6 +28,12 @@ public interface RowStore extends RowView, RowSink {
         return meta(hash, namespace, key, mode);
     }
 
+    /** The length of a row of ROWS or SCORES, or -1 if it does not exist. A large row is not copied into the heap. */
+    default int valueBytes(Family family, byte[] key, ReadOptions mode) {
+        byte[] row = get(family, key, mode);
+        return row == null ? -1 : row.length;
+    }
+
     /** The threads that prefetch rows, or null if this store never reads from a disk. */
     default @Nullable ReadPool readPool() {
         return null;
@@ -200,6 +206,11 @@ public interface RowStore extends RowView, RowSink {
     /** The total size of the {@link #files}. */
     default long fileBytes() {
         return 0;
+    }
+
+    /** The compression of the {@link #files}. It lists them, so the cost grows with the store. */
+    default CompressionRatios compressionRatios() {
+        return CompressionRatios.NONE;
     }
 
     /** The files in which reads, compactions or a scrub have found corruption. */

@@ -62,6 +62,16 @@ public final class SkippingCursor implements AutoCloseable {
         return current().value();
     }
 
+    /** The current meta row or its head. */
+    public byte[] head() {
+        return current().head();
+    }
+
+    /** The length of the current row. */
+    public int valueBytes() {
+        return current().valueBytes();
+    }
+
     /** Moves to the next readable row. */
     public void next() {
         byte[] last = key();

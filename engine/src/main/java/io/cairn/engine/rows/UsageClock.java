@@ -20,13 +20,23 @@ public final class UsageClock {
      *
      * @param changesOnly whether only writes count as accesses
      */
-    public record Form(boolean frequency, boolean changesOnly, int logFactor, int decayMinutes) {}
+    public record Form(boolean frequency, boolean changesOnly, int logFactor, int decayMinutes) {
+        /** The LFU counter after an access. The higher it is, the less likely it grows. */
+        public int incremented(int counter) {
+            double probability = 1.0 / (Math.max(0, counter - COUNTER_INITIAL) * (double) logFactor + 1);
+            return counter < COUNTER_MAX && ThreadLocalRandom.current().nextDouble() < probability
+                    ? counter + 1
+                    : counter;
+        }
+    }
+
+    /** The LFU counter of a new key. */
+    public static final int COUNTER_INITIAL = 5;
 
     /** The LRU encoding. */
     public static final Form LAST_USED = new Form(false, false, 10, 1);
 
     private static final int COUNTER_MAX = 255;
-    private static final int COUNTER_INITIAL = 5;
     private static final int MINUTES_MASK = 0xFFFF;
     private static final int TENTH_MILLIS = 100;
     private static final int MINUTE_MILLIS = 60_000;
@@ -55,15 +65,7 @@ public final class UsageClock {
     /** The usage value of a key after an access. */
     public int used(int before) {
         Form now = form;
-        if (!now.frequency) {
-            return tenths;
-        }
-        int counter = frequency(before);
-        if (counter < COUNTER_MAX) {
-            double probability = 1.0 / (Math.max(0, counter - COUNTER_INITIAL) * (double) now.logFactor + 1);
-            counter += ThreadLocalRandom.current().nextDouble() < probability ? 1 : 0;
-        }
-        return minutes << 8 | counter;
+        return now.frequency ? minutes << 8 | now.incremented(frequency(before)) : tenths;
     }
 
     /** A key's LFU counter after decay, from 0 to 255. */

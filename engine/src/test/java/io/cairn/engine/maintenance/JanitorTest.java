@@ -179,7 +179,7 @@ class JanitorTest {
     void roundsGoOnAfterAnError() throws Exception {
         try (Engine engine = open(1)) {
             CountDownLatch begun = new CountDownLatch(3);
-            Janitor.Task rounds = new Janitor.Task("test-rounds", () -> 1, engine.context(), () -> {
+            Task rounds = new Task("test-rounds", () -> 1, engine.context(), () -> {
                 begun.countDown();
                 throw new StackOverflowError("of a test");
             });
@@ -194,11 +194,10 @@ class JanitorTest {
     void aRoundThatRestsBeginsWhenSomethingWasWritten() throws Exception {
         try (Engine engine = open(1)) {
             Semaphore begun = new Semaphore(0);
-            Janitor.Task rounds =
-                    new Janitor.Task("test-rounds", () -> TimeUnit.DAYS.toMillis(1), engine.context(), () -> {
-                        begun.release();
-                        return false;
-                    });
+            Task rounds = new Task("test-rounds", () -> TimeUnit.DAYS.toMillis(1), engine.context(), () -> {
+                begun.release();
+                return false;
+            });
             rounds.thread.start();
             assertTrue(begun.tryAcquire(180, TimeUnit.SECONDS));
             run(engine, "SET", "key", "v");

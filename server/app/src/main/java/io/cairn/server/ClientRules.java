@@ -179,7 +179,7 @@ final class ClientRules implements Clients, Policy {
 
     @Override
     public boolean isOutOfMemory() {
-        return evictor.isRefusing();
+        return evictor.isRefusing() || janitor.diskEvictor().isRefusing();
     }
 
     @Override

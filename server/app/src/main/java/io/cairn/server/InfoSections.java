@@ -1,6 +1,8 @@
 package io.cairn.server;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.keyspace.AccessTable;
+import io.cairn.engine.keyspace.LiveSize;
 import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.service.ClusterService;
 import io.cairn.server.config.ClusterDirectives;
@@ -101,8 +103,8 @@ final class InfoSections {
                 () -> engine.evictor().settings().maxBytes(),
                 () -> configuration.text(Directives.MAXMEMORY_POLICY),
                 parts.scripts(),
-                fields -> fields.add(
-                                "lazyfree_pending_objects", engine.janitor().uncollected())
+                fields -> diskLimit(fields)
+                        .add("lazyfree_pending_objects", engine.janitor().uncollected())
                         .total("lazyfreed_objects", engine.janitor().collected())
                         .add(
                                 "mem_cluster_links",
@@ -111,7 +113,25 @@ final class InfoSections {
                                         .sum()),
                 new MemoryBudgetInfo(
                         new EngineSettings(configuration).budget(),
-                        () -> engine.keyspace().store().stats()));
+                        () -> engine.keyspace().store().stats(),
+                        this::accessTableBytes));
+    }
+
+    private InfoSection.Fields diskLimit(InfoSection.Fields fields) {
+        long limit = engine.janitor().diskEvictor().maxBytes();
+        LiveSize size = engine.keyspace().liveSize();
+        return fields.add("maxdisk", limit)
+                .add("used_disk_dataset", size == null ? 0 : size.bytes())
+                .add("used_disk_dataset_uncompressed", size == null ? 0 : size.uncompressedBytes())
+                .add(
+                        "used_disk_counting",
+                        limit > 0 && (size == null || !size.isComplete() || size.droppedCount() > 0) ? 1 : 0)
+                .add("mem_access_table", accessTableBytes());
+    }
+
+    private long accessTableBytes() {
+        AccessTable table = engine.context().accessTable();
+        return table == null ? 0 : table.bytes();
     }
 
     /** The groups of fields that other components add to the Stats section. */

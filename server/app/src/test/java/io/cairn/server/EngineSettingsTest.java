@@ -9,6 +9,7 @@ import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.EngineSettings;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class EngineSettingsTest {
@@ -64,6 +65,28 @@ class EngineSettingsTest {
     }
 
     @Test
+    void warnsAboutAMaxdiskThatTheVolumeCannotHold() {
+        String warning =
+                warnings("--maxdisk", "1000000gb", "--wal-retention-bytes", "1gb", "--min-free-disk-bytes", "1mb");
+        assertTrue(warning.startsWith("maxdisk of 1024000000 MB needs 2048001025 MB"), warning);
+        assertEquals("", warnings("--maxdisk", "1mb", "--wal-retention-bytes", "1mb", "--min-free-disk-bytes", "0"));
+    }
+
+    @Test
+    void warnsAboutEvictionSettingsWithoutEffect() {
+        assertEquals(
+                List.of("maxmemory-policy has no effect: no key is evicted unless maxdisk is set"),
+                configuration("--maxmemory-policy", "allkeys-lru").warnings());
+        assertEquals(
+                List.of("maxdisk has no effect with engine memory: maxmemory limits the data"),
+                configuration("--engine", "memory", "--maxdisk", "1gb").warnings());
+        assertEquals(
+                List.of(),
+                configuration("--maxmemory-policy", "allkeys-lru", "--maxdisk", "1gb")
+                        .warnings());
+    }
+
+    @Test
     void warnsAboutOverriddenRocksDbOptions() {
         assertEquals(
                 "rocksdb-database-options atomic_flush has no effect: Cairn sets this option itself",
@@ -79,8 +102,12 @@ class EngineSettingsTest {
     }
 
     private static EngineSettings settings(String... options) {
+        return new EngineSettings(configuration(options));
+    }
+
+    private static Configuration configuration(String... options) {
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, options);
-        return new EngineSettings(configuration);
+        return configuration;
     }
 }

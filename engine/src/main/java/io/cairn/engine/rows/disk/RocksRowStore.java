@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.BatchRows;
+import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.Family;
@@ -34,6 +35,7 @@ import io.cairn.engine.rows.cache.RangeCursor;
 import io.cairn.engine.rows.cache.RowCache;
 import io.cairn.engine.rows.rocks.CacheHitEstimator;
 import io.cairn.engine.rows.rocks.CompactionPacer;
+import io.cairn.engine.rows.rocks.CompressionStatistics;
 import io.cairn.engine.rows.rocks.ReadAhead;
 import io.cairn.engine.rows.rocks.RocksCheckpoint;
 import io.cairn.engine.rows.rocks.RocksDatabase;
@@ -136,6 +138,7 @@ public final class RocksRowStore implements RowStore {
 
     private final ReadAhead ahead;
     private final TableSizes tables;
+    private final CompressionStatistics compression;
     private final @Nullable CacheRefill refill;
     private final ReadPool readPool;
 
@@ -149,6 +152,7 @@ public final class RocksRowStore implements RowStore {
         this.buffer = new WriteBuffer(new Flush(), options.writeBufferBytes(), directory, files.flushedFrame());
         this.idle = new IdleCompactor(database, writer, buffer, options);
         this.tables = new TableSizes(directory);
+        this.compression = new CompressionStatistics(database, directory);
         long cacheBytes = options.rowCacheBytes() < MIN_CACHE_BYTES ? 0 : options.rowCacheBytes();
         long heapShareBytes = Math.min(cacheBytes, Runtime.getRuntime().maxMemory());
         this.cached = cacheBytes > 0 ? CachedRows.open(cacheBytes, options.pool()) : null;
@@ -333,6 +337,15 @@ public final class RocksRowStore implements RowStore {
             }
             Thread.yield();
         }
+    }
+
+    @Override
+    public int valueBytes(Family family, byte[] key, ReadOptions mode) {
+        int hash = RowHash.of(key);
+        RowCache cache = cache(family);
+        byte[] row = cache == null ? RowCache.MISS : cache.find(hash, 0, key);
+        row = row == RowCache.MISS ? buffer.find(family, hash, 0, key) : row;
+        return row == null ? database.valueBytes(family, key, mode) : row == RowChanges.DELETED ? -1 : row.length;
     }
 
     @Override
@@ -721,6 +734,11 @@ public final class RocksRowStore implements RowStore {
     @Override
     public long fileBytes() {
         return database.fileBytes();
+    }
+
+    @Override
+    public CompressionRatios compressionRatios() {
+        return compression.ratios();
     }
 
     @Override

@@ -32,6 +32,9 @@ final class BlobFile {
     private static final int FOOTER_BYTES = 32;
     private static final int READ_BYTES = 256 << 10;
     private static final int MASK_DELTA = 0xA282EAD8;
+    private static final int COMPRESSION_OFFSET = 13;
+    private static final int SAMPLED_RECORDS = 64;
+    private static final int VARINT_BYTES = 5;
 
     private BlobFile() {}
 
@@ -58,6 +61,35 @@ final class BlobFile {
             ByteBuffer footer = read(in, FOOTER_BYTES);
             require(isIntact(footer, 28) && footer.getLong(4) == records, "footer is corrupt or missing", end);
         }
+    }
+
+    /** The uncompressed size of the first values divided by their stored size. A compressed value starts with the former. */
+    static double expansion(Path file) throws IOException {
+        long stored = 0;
+        long raw = 0;
+        try (InputStream in = Files.newInputStream(file)) {
+            boolean isCompressed = read(in, HEADER_BYTES).get(COMPRESSION_OFFSET) != 0;
+            for (int i = 0; isCompressed && i < SAMPLED_RECORDS; i++) {
+                ByteBuffer header = read(in, RECORD_HEADER_BYTES);
+                if (header.getInt(0) == MAGIC || !isIntact(header, 24)) {
+                    break;
+                }
+                in.skipNBytes(header.getLong(0));
+                raw += varint(read(in, VARINT_BYTES));
+                stored += header.getLong(8);
+                in.skipNBytes(header.getLong(8) - VARINT_BYTES);
+            }
+        }
+        return raw == 0 ? 1 : (double) raw / stored;
+    }
+
+    private static long varint(ByteBuffer bytes) {
+        long value = 0;
+        for (int shift = 0, next = -1; next < 0 && bytes.hasRemaining(); shift += 7) {
+            next = bytes.get();
+            value |= (next & 0x7FL) << shift;
+        }
+        return value;
     }
 
     private static ByteBuffer read(InputStream in, int bytes) throws IOException {

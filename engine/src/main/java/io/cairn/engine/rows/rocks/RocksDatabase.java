@@ -311,6 +311,17 @@ public final class RocksDatabase {
         }
     }
 
+    /** The length of a row, or -1 if it does not exist. */
+    public int valueBytes(Family family, byte[] key, ReadOptions mode) {
+        if (!mode.mayWait()) {
+            byte[] row = get(family, key, mode);
+            return row == null ? -1 : row.length;
+        }
+        int[] length = new int[1];
+        work("read", open -> length[0] = open.get(handle(family), diskReads, key, BUFFERS.get().value));
+        return length[0];
+    }
+
     /** Like {@link #get}, but joins a head with its value row. Nothing may write to the database meanwhile. */
     byte @Nullable [] getComplete(Family family, byte[] key, ReadOptions mode) {
         byte[] row = get(family, key, mode);

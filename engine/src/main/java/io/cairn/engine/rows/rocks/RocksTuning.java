@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
+import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.StorageException;
 import java.nio.charset.StandardCharsets;
@@ -71,9 +72,6 @@ public final class RocksTuning implements AutoCloseable {
 
     /** A limited compaction reads what it is granted for this period at once, which is at least half a megabyte. */
     private static final long COMPACTION_REFILL_MICROS = 20_000;
-
-    /** ROWS values of at least this length are stored in blob files instead of data blocks. */
-    private static final int MIN_BLOB_BYTES = 256 << 10;
 
     /** While blob files are being collected, RocksDB starts compactions until their share of garbage is below this. */
     static final double BLOB_GARBAGE_MAX = 0.25;
@@ -307,7 +305,7 @@ public final class RocksTuning implements AutoCloseable {
             // Without blob files, a value of hundreds of megabytes would be one block that is read, cached and
             // compacted as a whole.
             set(names, "enable_blob_files", true);
-            set(names, "min_blob_size", MIN_BLOB_BYTES);
+            set(names, "min_blob_size", CompressionRatios.MIN_BLOB_BYTES);
             set(names, "blob_compression_type", compressionName());
             set(names, "enable_blob_garbage_collection", true);
             set(names, "blob_garbage_collection_age_cutoff", 0.0); // raised on demand, see BlobCollection

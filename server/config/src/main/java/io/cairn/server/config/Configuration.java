@@ -80,11 +80,19 @@ public final class Configuration {
         if (text(Directives.SHUTDOWN_ON_SIGTERM).matches(".*\\b(now|safe)\\b.*")) {
             lines.add("shutdown-on-sigterm now and safe have no effect: shutdown-timeout always applies");
         }
-        if (text(Directives.ENGINE).equals("rocksdb") && number(Directives.MAXMEMORY) > 0) {
+        boolean isOnDisk = text(Directives.ENGINE).equals("rocksdb");
+        if (isOnDisk && number(Directives.MAXMEMORY) > 0 && number(Directives.MAXDISK) == 0) {
             lines.add("maxmemory only sizes the caches with engine rocksdb: no key is evicted and no write is refused");
         }
         if (isYes(Directives.LINEARIZABLE_READS) && number(Directives.MIN_REPLICAS_TO_ACK) == 0) {
             lines.add("linearizable-reads has no effect while min-replicas-to-ack is 0: set it to 1 or more");
+        }
+        if (!isOnDisk && number(Directives.MAXDISK) > 0) {
+            lines.add("maxdisk has no effect with engine memory: maxmemory limits the data");
+        }
+        Directive limit = isOnDisk ? Directives.MAXDISK : Directives.MAXMEMORY;
+        if (number(limit) == 0 && !text(Directives.MAXMEMORY_POLICY).equals("noeviction")) {
+            lines.add("maxmemory-policy has no effect: no key is evicted unless " + limit.name() + " is set");
         }
         for (Directive directive : RedisDirectives.ALL) {
             if (!directive.effect().isEmpty() && !text(directive).equalsIgnoreCase(directive.defaultValue())) {

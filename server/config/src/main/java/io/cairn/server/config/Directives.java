@@ -395,6 +395,11 @@ public final class Directives {
             .directive(Kind.MEMORY, "maxmemory", "0")
             .doc(
                     "With engine memory, the memory limit of the dataset; with rocksdb, the size of the memory pool for caches and buffers, applied at startup. 0 for no limit.");
+    public static final Directive MAXDISK = MEMORY_AND_KEYS
+            .directive(Kind.MEMORY, "maxdisk", "0")
+            .range(1 << 20, Long.MAX_VALUE)
+            .doc(
+                    "With engine rocksdb, the limit on the stored size of the live data, at which maxmemory-policy applies. The files can take twice as much. 0 for no limit.");
     public static final Directive MAXMEMORY_CLIENTS = MEMORY_AND_KEYS
             .directive(Kind.MEMORY_SHARE, "maxmemory-clients", "0")
             .effect("large requests and replies wait for memory, whereas Redis disconnects clients immediately")
@@ -418,7 +423,7 @@ public final class Directives {
                     "allkeys-lrm",
                     "noeviction")
             .doc(
-                    "Which keys engine memory evicts at maxmemory: lru is least recently used, lrm least recently modified, lfu least frequently used.");
+                    "Which keys are evicted at maxdisk, or with engine memory at maxmemory: lru is least recently used, lrm least recently modified, lfu least frequently used.");
     public static final Directive MAXMEMORY_SAMPLES = MEMORY_AND_KEYS
             .directive(Kind.INTEGER, "maxmemory-samples", "5")
             .range(1, MAX_INT)

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +35,9 @@ import org.slf4j.LoggerFactory;
 public final class EngineSettings {
 
     private static final long MAX_SAMPLES = 64;
+
+    /** The divisor of the memory pool that limits the access statistics for {@code maxdisk}. */
+    private static final int ACCESS_TABLE_SHARE = 4;
 
     private static final Logger LOG = LoggerFactory.getLogger(EngineSettings.class);
 
@@ -107,6 +111,7 @@ public final class EngineSettings {
             return lines;
         }
         oversizedCaches().ifPresent(lines::add);
+        DiskHeadroom.warning(configuration).ifPresent(lines::add);
         for (Directive directive : List.of(Directives.ROCKS_DATABASE_OPTIONS, Directives.ROCKS_FAMILY_OPTIONS)) {
             try {
                 for (String name : new OptionString(configuration.text(directive)).overridden()) {
@@ -190,16 +195,24 @@ public final class EngineSettings {
         EngineContext context = engine.context();
         configuration.follow(Directives.LAZY_EXPIRE, value -> context.lazyExpire(value.equals("yes")));
         configuration.follow(Directives.IMPORT_MODE, value -> context.importMode(value.equals("yes")));
+        long accessTableBytes = budget().poolBytes() / ACCESS_TABLE_SHARE;
         for (Directive eviction : new Directive[] {
             Directives.MAXMEMORY,
+            Directives.MAXDISK,
             Directives.MAXMEMORY_POLICY,
             Directives.MAXMEMORY_SAMPLES,
             Directives.LAZY_EVICTION,
             Directives.LFU_LOG_FACTOR,
             Directives.LFU_DECAY_TIME
         }) {
-            configuration.follow(eviction, value -> evict(engine));
+            configuration.follow(eviction, value -> evict(engine, accessTableBytes));
         }
+        AtomicLong checkedLimit = new AtomicLong(number(Directives.MAXDISK)); // by warnings(), at startup
+        configuration.follow(Directives.MAXDISK, value -> {
+            if (checkedLimit.getAndSet(Long.parseLong(value)) != Long.parseLong(value) && !isInMemory()) {
+                DiskHeadroom.warning(configuration).ifPresent(LOG::warn);
+            }
+        });
         long sizedFor = number(Directives.MAXMEMORY);
         configuration.follow(Directives.MAXMEMORY, value -> {
             // RocksDB's Java API cannot resize the block cache.
@@ -260,7 +273,7 @@ public final class EngineSettings {
         configuration.follow(Directives.WAL_RETENTION_SECONDS, value -> retain(engine));
     }
 
-    private void evict(Engine engine) {
+    private void evict(Engine engine, long accessTableBytes) {
         String policy = configuration.text(Directives.MAXMEMORY_POLICY);
         Evictor.Order order = switch (policy.substring(policy.indexOf('-') + 1)) {
             case "lru", "lrm" -> Evictor.Order.LAST_USED;
@@ -282,6 +295,9 @@ public final class EngineSettings {
                         policy.startsWith("volatile"),
                         (int) Math.min(number(Directives.MAXMEMORY_SAMPLES), MAX_SAMPLES),
                         configuration.isYes(Directives.LAZY_EVICTION)));
+        if (!isInMemory()) {
+            engine.janitor().diskEvictor().limit(number(Directives.MAXDISK), accessTableBytes);
+        }
     }
 
     private Limits limits() {

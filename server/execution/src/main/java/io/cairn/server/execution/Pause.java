@@ -97,7 +97,8 @@ public final class Pause {
 
     /** Sentinel publishes on the connection that it pings, and a message gives a replica nothing to apply. */
     private static boolean isStalled(EngineContext context, CommandTable.Entry entry) {
-        return context.keyspace().isBehind() || context.isThrottled() && !entry.is(Flag.PUBSUB);
+        return context.keyspace().isBehind()
+                || (context.isThrottled() || context.keyspace().isEvictionBehind()) && !entry.is(Flag.PUBSUB);
     }
 
     private static boolean writes(CommandBatch batch, Transaction transaction, CommandTable.Entry entry) {

@@ -4,6 +4,7 @@ import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.lang.management.ManagementFactory;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -16,12 +17,14 @@ public final class MemoryBudgetInfo {
 
     private final MemoryBudget budget;
     private final Supplier<Map<String, Long>> rows;
+    private final LongSupplier accessTableBytes;
 
     /**
      * Creates the report from a budget and the row store's statistics. Cache sizes that are configured explicitly take
      * precedence.
      */
-    public MemoryBudgetInfo(MemoryBudget budget, Supplier<Map<String, Long>> rows) {
+    public MemoryBudgetInfo(MemoryBudget budget, Supplier<Map<String, Long>> rows, LongSupplier accessTableBytes) {
+        this.accessTableBytes = accessTableBytes;
         this.budget = budget;
         this.rows = rows;
     }
@@ -41,12 +44,14 @@ public final class MemoryBudgetInfo {
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
         long blockCache = metrics.getOrDefault("block_cache_bytes", 0L);
         long network = networkBytes();
+        long accessTable = accessTableBytes.getAsLong();
         long blockCapacity = metrics.getOrDefault("block_cache_capacity_bytes", 0L);
         long rowCapacity = metrics.getOrDefault("row_cache_capacity_bytes", 0L);
         // The targets add up to the budget, so that of the row cache omits what it borrows from the block cache.
-        long rest = Math.max(0, budget.poolBytes() - blockCapacity - network);
+        long rest = Math.max(0, budget.poolBytes() - blockCapacity - network - accessTable);
         long rowTarget = rowCapacity > budget.poolBytes() ? rowCapacity : Math.min(rowCapacity, rest);
-        fields.add("memory_pool_bytes", budget.poolBytes()).add("memory_pool_used", blockCache + rowCache + network);
+        fields.add("memory_pool_bytes", budget.poolBytes())
+                .add("memory_pool_used", blockCache + rowCache + network + accessTable);
         share(fields, "block_cache", blockCapacity, blockCache);
         share(fields, "row_cache", rowTarget, rowCache);
         share(fields, "write_buffer", budget.writeBufferBytes(), metrics.getOrDefault("memtable_bytes", 0L));

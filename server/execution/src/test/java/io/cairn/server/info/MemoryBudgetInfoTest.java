@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class MemoryBudgetInfoTest {
     @Test
     void theFreePartOfTheCommittedHeapDoesNotCountAsUsed() {
-        MemoryBudgetInfo info = new MemoryBudgetInfo(MemoryBudget.of(0), Map::of);
+        MemoryBudgetInfo info = new MemoryBudgetInfo(MemoryBudget.of(0), Map::of, () -> 0);
         long used = new InfoSection("Memory", true, info::add)
                 .collect(null, new HashMap<>(), false)
                 .number("memory_heap_used");

@@ -199,7 +199,7 @@ final class MaxMemoryIT {
             assertTrue(number(wire.call("OBJECT", "FREQ", "often")) > 190); // it decays by one a minute
 
             disk.call("SET", "k", "v");
-            String untracked = "-ERR Key access is tracked only with engine memory\r\n";
+            String untracked = "-ERR Key access is tracked only with engine memory or maxdisk\r\n";
             assertEquals(untracked, disk.call("OBJECT", "IDLETIME", "k"));
         }
     }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.server.support.DiskCache;
 import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.FreePort;
@@ -158,6 +159,21 @@ final class StatesIT {
             assertEquals("severity=warning,code=clients_many", Await.field(health, "problem1"));
             assertEquals("The number of clients is close to maxclients.", Await.field(health, "problem1_description"));
             assertFalse(client.text("INFO", "everything").contains("# Health"));
+        }
+    }
+
+    @Test
+    void evictionOnDiskIsReported() throws IOException {
+        int metrics = FreePort.find();
+        try (RunningServer server =
+                        RunningServer.start(DiskCache.directives("allkeys-lru", "--metrics-port", "" + metrics));
+                DiskCache cache = new DiskCache(server.port())) {
+            cache.fill("k", 1);
+            cache.read("k", 4);
+            Await.awaitText("Hit ratio</th><td>25", () -> Watcher.get(metrics, "/"));
+            assertTrue(Watcher.get(metrics, "/").contains("Live data"));
+            long size = cache.awaitSize();
+            Await.awaitText("\ncairn_disk_dataset_bytes " + size, () -> Watcher.get(metrics, "/metrics"));
         }
     }
 

@@ -34,6 +34,9 @@ final class StatePanels {
         page.section("Backups", this::backups);
         page.section("Memory", this::memory);
         page.section("Disk", this::disk);
+        if (snapshot.number("maxdisk") > 0) {
+            page.section("Eviction", this::eviction);
+        }
         page.section("Errors", this::errors);
         if (snapshot.has("tls_cert_server")) {
             page.section("TLS certificates", this::certificates);
@@ -156,6 +159,18 @@ final class StatePanels {
             page.row("Pending compaction", bytes(snapshot.number("rows_pending_compaction_bytes")));
             page.row("Clients waiting for disk I/O", number(snapshot.number("clients_waiting_for_thread")));
         }
+        page.endTable();
+    }
+
+    private void eviction() {
+        long hits = snapshot.number("keyspace_hits");
+        page.table("", "Used", "Limit", "");
+        share("Live data", snapshot.number("used_disk_dataset"), snapshot.number("maxdisk"));
+        page.endTable();
+        page.table();
+        page.row("Policy", snapshot.text("maxmemory_policy"));
+        page.row("Hit ratio", percent(hits, hits + snapshot.number("keyspace_misses")));
+        page.row("Evicted keys", number(snapshot.number("evicted_keys")));
         page.endTable();
     }
 

@@ -67,7 +67,7 @@ final class ObjectCommands {
 
     private static void requireKnown(KeyAccessStats uses) {
         if (!uses.isKnown()) {
-            throw new CommandException("ERR Key access is tracked only with engine memory");
+            throw new CommandException("ERR Key access is tracked only with engine memory or maxdisk");
         }
     }
 

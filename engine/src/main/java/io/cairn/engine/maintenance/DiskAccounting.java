@@ -1,0 +1,293 @@
+package io.cairn.engine.maintenance;
+
+import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.keyspace.AccessTable;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.KeyHash;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.LiveSize;
+import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.rows.CompressionRatios;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MemoryPool;
+import io.cairn.engine.rows.MetaKey;
+import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.SkippingCursor;
+import io.cairn.wal.time.Clock;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Maintains what eviction on disk needs to know: the {@link LiveSize} of the current keyspace, and an
+ * {@link AccessTable} that fits the number of keys. Both exist only while there is a limit, also on a replica, which
+ * can therefore evict as soon as it is promoted.
+ *
+ * <p>Only one thread calls {@link #runOnce}.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class DiskAccounting {
+    private static final Logger LOG = LoggerFactory.getLogger(DiskAccounting.class);
+
+    /** The bytes per key at which the table grows or shrinks, and that it has afterwards. */
+    private static final double GROWS_BELOW = 2.4;
+
+    private static final double GROWS_TO = 3.8;
+    private static final double SHRINKS_ABOVE = 4;
+    private static final double SHRINKS_TO = 3.2;
+
+    /** A hash has 32 bits, so a larger table could not tell more keys apart. */
+    private static final long MAX_TABLE_BYTES = 1 << 30;
+
+    private static final int TABLE_ALIGNMENT = 64;
+
+    /** The hint is saved after this long, and a second more for each megabyte of it. */
+    private static final long SAVE_MILLIS = 10_000;
+
+    private static final int SAVED_BYTES_PER_MILLI = 1 << 10;
+
+    /** The files are listed less often the more there are. */
+    private static final long LISTING_MILLIS_PER_FILE = 10;
+
+    /** The uncompressed size of blob files is an estimate. */
+    private static final double TOLERANCE = 1.1;
+
+    private static final long RECOUNT_PAUSE_MILLIS = 60_000;
+    private static final long BATCHES_MILLIS = 1000;
+    private static final int KEYS_PER_CURSOR = 1 << 16;
+
+    private final EngineContext context;
+    private final Clock clock;
+    private final DataDirectory data;
+    private final Path hint;
+    private final MemoryPool pool;
+    private final Runnable alarm;
+
+    private volatile long maxBytes;
+    private volatile long maxTableBytes;
+    private volatile long lastBytes; // of the previous keyspace or process
+    private volatile boolean mayHaveStaleSlots;
+    private volatile boolean closed;
+    private MemoryPool.Lease lease = () -> {}; // guarded by this
+
+    // ---- confined to the thread that calls runOnce()
+    private long nextListingMillis;
+    private long savedMillis;
+    private int counts;
+
+    /** @param alarm wakes eviction */
+    DiskAccounting(EngineContext context, DataDirectory data, MemoryPool pool, Runnable alarm) {
+        this.context = context;
+        this.clock = context.clock();
+        this.data = data;
+        this.hint = data.root().resolve(EvictionHint.FILE);
+        this.pool = pool;
+        this.alarm = alarm;
+        this.savedMillis = clock.monotonicMillis();
+        this.nextListingMillis = savedMillis;
+    }
+
+    /** Starts accounting, or stops it if the limit is 0. The data must be recovered. */
+    synchronized void limit(long bytes, long tableBytes) {
+        maxBytes = bytes;
+        maxTableBytes = Math.min(MAX_TABLE_BYTES, tableBytes);
+        AccessTable table = context.accessTable();
+        if (bytes == 0) {
+            context.accessTable(null);
+            context.keyspace().liveSize(null);
+            lease.close();
+            lastBytes = 0;
+            return;
+        }
+        if (table == null) {
+            table = loadTable();
+            lease = pool.count(table::bytes);
+        }
+        table.form(context.usageForm(), clock.wallMillis());
+        context.accessTable(table);
+    }
+
+    private AccessTable loadTable() {
+        try {
+            if (Files.exists(hint)) {
+                EvictionHint saved = EvictionHint.read(hint, Math.max(AccessTable.MIN_BYTES, maxTableBytes));
+                lastBytes = saved.liveBytes();
+                mayHaveStaleSlots = true;
+                return saved.table();
+            }
+        } catch (IOException e) {
+            LOG.warn("ignoring the saved access statistics of keys file={} reason=\"{}\"", hint, e.toString());
+        }
+        return new AccessTable(tableBytes(SHRINKS_TO), context.usageForm(), clock.wallMillis());
+    }
+
+    private int tableBytes(double perKey) {
+        long bytes = Math.min(
+                maxTableBytes, (long) (perKey * context.keyspace().state().allKeys()));
+        return (int) Math.max(AccessTable.MIN_BYTES, bytes / TABLE_ALIGNMENT * TABLE_ALIGNMENT);
+    }
+
+    /** Does the work that is due. Counting and rebuilding read all keys, which takes long. */
+    boolean runOnce() throws IOException {
+        Keyspace keyspace = context.keyspace();
+        AccessTable table = context.accessTable();
+        if (table == null || keyspace.failure() != null) {
+            return false;
+        }
+        LiveSize size = keyspace.liveSize();
+        if (size == null) {
+            return count(keyspace);
+        }
+        long nowMillis = clock.monotonicMillis();
+        if (nowMillis >= nextListingMillis) {
+            if (!compareWithFiles(keyspace, size, nowMillis)) {
+                return true;
+            }
+        }
+        lastBytes = size.bytes();
+        if (table.bytes() < tableBytes(GROWS_BELOW)) {
+            rebuild(keyspace, table, tableBytes(GROWS_TO));
+        } else if (table.bytes() > tableBytes(SHRINKS_ABOVE) || mayHaveStaleSlots) {
+            rebuild(keyspace, table, tableBytes(SHRINKS_TO));
+        }
+        if (table.isChangedSinceSave()
+                && nowMillis - savedMillis >= SAVE_MILLIS + table.bytes() / SAVED_BYTES_PER_MILLI) {
+            savedMillis = nowMillis;
+            save(table);
+        }
+        return false;
+    }
+
+    /**
+     * Updates the compression ratios. If the live rows appear larger than all rows in the files and memtables, the size
+     * is wrong and would evict too much. It is then discarded, and the result is false.
+     */
+    private boolean compareWithFiles(Keyspace keyspace, LiveSize size, long nowMillis) {
+        // Rows move from memtables to files, so this order of reading misses none.
+        long liveBytes = size.uncompressedBytes();
+        long memtableBytes = keyspace.store().stats().getOrDefault("memtable_bytes", 0L);
+        CompressionRatios ratios = keyspace.store().compressionRatios();
+        size.ratios(ratios);
+        nextListingMillis = nowMillis + LISTING_MILLIS_PER_FILE * (100 + ratios.files());
+        long storedBytes = memtableBytes + ratios.rawBytes();
+        if (Math.min(liveBytes, size.uncompressedBytes()) <= storedBytes * TOLERANCE) {
+            return true;
+        }
+        LOG.warn(
+                "counting the live data again, because its size exceeds that of all rows bytes={} all_bytes={}",
+                liveBytes,
+                storedBytes);
+        keyspace.liveSize(null);
+        lastBytes = 0;
+        nextListingMillis += RECOUNT_PAUSE_MILLIS;
+        return false;
+    }
+
+    /** Gives a keyspace its size, and returns whether that has succeeded. */
+    private boolean count(Keyspace keyspace) throws IOException {
+        LiveSize size = new LiveSize(keyspace.store().compressionRatios(), alarm);
+        BooleanSupplier isCancelled = () -> closed || context.keyspace().liveSize() != size;
+        synchronized (this) {
+            keyspace.liveSize(maxBytes > 0 ? size : null);
+        }
+        long beganMillis = clock.monotonicMillis();
+        try {
+            // The batches in progress have not recorded the sizes of the rows that they replace.
+            if (!context.awaitBatches(BATCHES_MILLIS) || isCancelled.getAsBoolean()) {
+                return false;
+            }
+            try (RowView view = checkpoint(keyspace, size)) {
+                // An outdated hint can then cause no more eviction than the writes during the count need.
+                size.assume(
+                        Math.min(Math.min(lastBytes, maxBytes), keyspace.store().fileBytes()));
+                alarm.run();
+                RowCounter counter = new RowCounter(view, isCancelled, size::counted);
+                counter.addAll();
+                size.counted(counter.takeRest());
+            }
+            if (isCancelled.getAsBoolean()) {
+                return false;
+            }
+            size.ratios(keyspace.store().compressionRatios());
+            size.complete();
+        } finally {
+            if (!size.isComplete()) {
+                keyspace.liveSize(null);
+            }
+        }
+        mayHaveStaleSlots |= counts > 1; // the keyspace has been replaced
+        alarm.run();
+        LOG.info(
+                "counted the live data for maxdisk bytes={} maxdisk={} millis={}",
+                size.bytes(),
+                maxBytes,
+                clock.monotonicMillis() - beganMillis);
+        return true;
+    }
+
+    private RowView checkpoint(Keyspace keyspace, LiveSize size) throws IOException {
+        Path path = data.checkpoint("size-" + ++counts);
+        @Nullable RowView[] view = new RowView[1];
+        // The keyspace lock precedes the flush lock, under which the commit lock is taken here.
+        context.shared(() -> view[0] = keyspace.store()
+                .checkpoint(
+                        path,
+                        fix -> keyspace.runBetweenCommits(() -> {
+                            fix.run();
+                            size.begin();
+                        })));
+        return Objects.requireNonNull(view[0]);
+    }
+
+    private void rebuild(Keyspace keyspace, AccessTable table, int bytes) {
+        pool.lease(bytes).close(); // makes the row cache yield; the table's own lease covers both sizes from now on
+        table.rebuild(bytes, hashes -> scanKeys(keyspace, table, hashes));
+        mayHaveStaleSlots = false;
+    }
+
+    /** A cursor pins memtables and files, so each one reads only a part of the keys. */
+    private boolean scanKeys(Keyspace keyspace, AccessTable table, IntConsumer hashes) {
+        for (byte[] from = SystemRows.EMPTY; !closed && context.accessTable() == table; ) {
+            try (SkippingCursor keys = RowCounter.scan(keyspace.store(), Family.META, from, RowCounter.END)) {
+                for (int i = 0; i < KEYS_PER_CURSOR && keys.valid(); i++, keys.next()) {
+                    hashes.accept(KeyHash.of(MetaKey.namespace(keys.key()), MetaKey.name(keys.key())));
+                }
+                if (!keys.valid()) {
+                    return true;
+                }
+                from = keys.key();
+            }
+        }
+        return false;
+    }
+
+    private void save(AccessTable table) {
+        LiveSize size = context.keyspace().liveSize();
+        try {
+            new EvictionHint(size != null && size.isComplete() ? size.bytes() : lastBytes, table).write(hint);
+        } catch (IOException e) {
+            LOG.warn("cannot save the access statistics of keys file={} reason=\"{}\"", hint, e.toString());
+        }
+    }
+
+    /** Makes {@link #runOnce} return soon. */
+    void cancel() {
+        closed = true;
+    }
+
+    /** Saves the hint, after the last {@link #runOnce} has returned. */
+    synchronized void close() {
+        AccessTable table = context.accessTable();
+        if (table != null) {
+            save(table);
+        }
+        lease.close();
+    }
+}

@@ -1,0 +1,280 @@
+package io.cairn.engine.maintenance;
+
+import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.keyspace.AccessTable;
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.LiveSize;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.RowPrefetcher;
+import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.MemoryPool;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowStore;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Enforces {@code maxdisk}: a primary evicts the keys that the {@link Sweep} selects while the {@link LiveSize} exceeds
+ * the limit. The policy and the deletion of a key are those of the {@link Evictor}.
+ *
+ * <p>Eviction reads from disk, so it has its own thread, and writers do not help. They are throttled instead: from 2 %
+ * above the limit, they may add only half of what eviction frees.
+ *
+ * <p>The threads {@code eviction} and {@code disk-accounting} start when a limit is first set.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class DiskEvictor {
+    /** The divisor of the limit that gives the excess from which writers are throttled. */
+    private static final int SLACK_SHARE = 50;
+
+    /** Eviction continues this far below the limit, so that it works in batches. */
+    private static final int MARGIN_SHARE = 400;
+
+    /** While the sweep passes over hot keys, writers may add one key for this many. */
+    private static final int SCANNED_PER_WRITE = 32;
+
+    private static final int KEYS_PER_BATCH = 256;
+    private static final long TICK_MILLIS = 100;
+    private static final long IDLE_MILLIS = 1000;
+    private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private final EngineContext context;
+    private final Evictor evictor;
+    private final DroppedRows dropped;
+    private final DiskAccounting accounting;
+    private final Task evicting;
+    private final Task counting;
+
+    private volatile long maxBytes;
+    private volatile boolean isNothingLeft;
+    private long maxTableBytes; // this and the next two are guarded by this
+    private boolean isStarted;
+    private boolean hasThreads;
+
+    // ---- confined to the eviction thread
+    private final SortedPrefetch prefetch;
+    private final Deque<Sweep.Victim> victims = new ArrayDeque<>();
+    private @Nullable CommandBatch batch;
+    private @Nullable Sweep sweep;
+    private boolean isEvicting;
+    private long roundLimit; // the limit with which the current round began
+    private long lastFreedBytes; // since the last victims were selected
+
+    DiskEvictor(EngineContext context, Evictor evictor, DroppedRows dropped, DataDirectory data, MemoryPool pool) {
+        this.context = context;
+        this.evictor = evictor;
+        this.dropped = dropped;
+        this.prefetch = new SortedPrefetch(new RowPrefetcher(context));
+        this.evicting = new Task("eviction", this::delayMillis, context, this::runOnce);
+        this.accounting = new DiskAccounting(context, data, pool, evicting.thread::wake);
+        this.counting = new Task("disk-accounting", this::delayMillis, context, accounting::runOnce);
+    }
+
+    private long delayMillis() {
+        return maxBytes > 0 ? TICK_MILLIS : IDLE_MILLIS;
+    }
+
+    /**
+     * Sets the limit, and applies the current policy. The engine must use the disk store.
+     *
+     * @param bytes the limit on the stored size of the live data, or 0 for none
+     * @param tableBytes the most memory that the access statistics may take
+     */
+    public synchronized void limit(long bytes, long tableBytes) {
+        maxBytes = bytes;
+        maxTableBytes = tableBytes;
+        isNothingLeft = false;
+        if (isStarted && (bytes > 0 || hasThreads)) {
+            accounting.limit(bytes, tableBytes);
+            for (Task task : List.of(evicting, counting)) {
+                if (hasThreads) {
+                    task.thread.wake();
+                } else {
+                    task.thread.start();
+                }
+            }
+            hasThreads = true;
+        }
+    }
+
+    synchronized void start() {
+        isStarted = true;
+        limit(maxBytes, maxTableBytes);
+    }
+
+    /** The limit, or 0 if there is none. */
+    public long maxBytes() {
+        return maxBytes;
+    }
+
+    /** Returns whether commands that add data are refused, because the limit is exceeded and nothing can be evicted. */
+    public boolean isRefusing() {
+        long limit = maxBytes;
+        LiveSize size = limit == 0 ? null : context.keyspace().liveSize();
+        // A collection that was just deleted may have made enough room.
+        return size != null
+                && size.bytes() - limit > (size.droppedCount() > 0 ? limit / SLACK_SHARE : 0)
+                && context.primary()
+                && (context.importMode() || isNothingEvictable(evictor.settings()));
+    }
+
+    /** Counting visits every database, so it only confirms what the eviction thread has seen. */
+    private boolean isNothingEvictable(Evictor.Settings settings) {
+        return settings.order() == Evictor.Order.NONE || isNothingLeft && evictor.eligibleKeys(settings) == 0;
+    }
+
+    /** Does a bounded amount of work and returns whether there is more. */
+    private boolean runOnce() {
+        Keyspace keyspace = context.keyspace();
+        LiveSize size = keyspace.liveSize();
+        AccessTable table = context.accessTable();
+        if (table != null) {
+            table.age(context.clock().monotonicMillis(), context.clock().wallMillis());
+        }
+        dropped.measure(keyspace);
+        long limit = maxBytes;
+        roundLimit = limit;
+        evictor.exceeded(size != null && limit > 0 && size.bytes() > limit);
+        if (size == null || table == null || limit == 0) {
+            return false;
+        }
+        boolean throttles = false;
+        try {
+            Evictor.Settings settings = evictor.settings();
+            long eligibleKeys = evictor.eligibleKeys(settings);
+            isNothingLeft = eligibleKeys == 0;
+            if (settings.order() == Evictor.Order.NONE || !context.expiresAndEvicts() || keyspace.failure() != null) {
+                isEvicting = false;
+                return false;
+            }
+            long growth = size.growth();
+            long excess = size.bytes() - (isEvicting ? limit - limit / MARGIN_SHARE : limit);
+            isEvicting = excess > 0 && eligibleKeys > 0;
+            long maxGrowth = Math.min(size.maxGrowth(), growth);
+            if (isEvicting) {
+                maxGrowth += step(keyspace, size, table, sweep(settings), excess, eligibleKeys);
+            } else if (settings.order() == Evictor.Order.SOONEST_EXPIRY) {
+                victims.clear(); // new keys may expire sooner
+            }
+            throttles = excess <= 0 || eligibleKeys > 0;
+            // A limit near the largest number must not overflow.
+            long room = Math.min(limit - size.bytes(), Long.MAX_VALUE / 4);
+            long slack = limit / SLACK_SHARE;
+            size.pace(size.growth() + room, room + slack >= 0 ? size.growth() + room + slack : maxGrowth);
+            return isEvicting;
+        } finally {
+            if (!throttles) {
+                size.pace(Long.MAX_VALUE, Long.MAX_VALUE);
+            }
+        }
+    }
+
+    private Sweep sweep(Evictor.Settings settings) {
+        Sweep current = sweep;
+        if (current == null || !current.settings().equals(settings)) {
+            current = new Sweep(settings);
+            sweep = current;
+            victims.clear();
+        }
+        return current;
+    }
+
+    /** Selects or evicts some keys. Returns the change of the growth at which throttled writers wait. */
+    private long step(Keyspace keyspace, LiveSize size, AccessTable table, Sweep hand, long excess, long eligibleKeys) {
+        if (context.isThrottled() || keyspace.isBehind()) {
+            LockSupport.parkNanos(this, WAIT_NANOS); // like client writes
+            return 0;
+        }
+        if (victims.isEmpty()) {
+            if (hand.settings().order() == Evictor.Order.SOONEST_EXPIRY && lastFreedBytes > 0) {
+                hand.rewind();
+            }
+            lastFreedBytes = 0;
+            List<Sweep.Victim> selected = hand.next(keyspace, table, eligibleKeys);
+            if (selected.isEmpty()) {
+                LockSupport.parkNanos(this, hand.scanned() == 0 ? WAIT_NANOS : 0);
+                return size.bytes() / Math.max(1, keyspace.state().allKeys()) * (hand.scanned() / SCANNED_PER_WRITE);
+            }
+            prefetch.run(() -> selected, victim -> load(keyspace.store(), victim));
+            victims.addAll(selected);
+        }
+        long freed = evict(keyspace, size, table, hand.settings(), excess) + dropped.measure(keyspace);
+        if (freed == 0) {
+            LockSupport.parkNanos(this, WAIT_NANOS); // the keys are locked
+        }
+        lastFreedBytes += freed;
+        return -freed / 2;
+    }
+
+    private static void load(RowStore store, Sweep.Victim victim) {
+        byte[] row = store.head(victim.hash(), victim.namespace(), victim.key(), ReadOptions.PREFETCH);
+        if (row != null && MetaRow.inRows(row)) {
+            DroppedRows.loadFirstRows(store, MetaRow.version(row));
+        }
+    }
+
+    /**
+     * Commits the eviction of some victims, and returns their size without the rows of a collection. A collection ends
+     * the batch, because it may be larger than the excess.
+     */
+    private long evict(Keyspace keyspace, LiveSize size, AccessTable table, Evictor.Settings settings, long excess) {
+        CommandBatch deleting = batch == null ? new CommandBatch(context, true) : batch;
+        batch = deleting;
+        long freed = 0;
+        int keys = 0;
+        deleting.begin();
+        try {
+            deleting.mode().quiet(true);
+            // Reading the victims takes time, in which the limit may have been lifted or the policy changed.
+            boolean continues = context.keyspace() == keyspace
+                    && context.expiresAndEvicts()
+                    && maxBytes == roundLimit
+                    && evictor.settings().equals(settings);
+            for (int i = 0; continues && i < KEYS_PER_BATCH && freed < excess && !victims.isEmpty(); i++) {
+                Sweep.Victim victim = victims.remove();
+                byte[] row = table.level(victim.hash()) > victim.level() ? null : delete(deleting, victim, settings);
+                if (row != null) {
+                    keys++;
+                    freed += size.bytesOf(victim.key(), row);
+                    continues = !MetaRow.inRows(row) && !deleting.wants().isFull();
+                }
+            }
+            deleting.commit();
+        } finally {
+            deleting.abandon();
+        }
+        evictor.evicted(keys);
+        return freed;
+    }
+
+    private byte @Nullable [] delete(CommandBatch deleting, Sweep.Victim victim, Evictor.Settings settings) {
+        int db = context.keyspace().state().database(victim.namespace(), victim.key());
+        try {
+            return db < 0 ? null : evictor.delete(deleting, db, victim.key(), settings);
+        } catch (CorruptStoreException e) {
+            return null; // the store has recorded the corruption, and other keys can be evicted
+        }
+    }
+
+    /** Makes the threads end soon. */
+    synchronized void stop() {
+        isStarted = false;
+        accounting.cancel();
+        evicting.thread.stop();
+        counting.thread.stop();
+    }
+
+    /** Waits for the threads after {@link #stop}, and saves the access statistics. */
+    void close() {
+        evicting.thread.join();
+        counting.thread.join();
+        accounting.close();
+    }
+}

@@ -1,0 +1,33 @@
+package io.cairn.engine.maintenance;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.cairn.engine.keyspace.AccessTable;
+import io.cairn.engine.rows.UsageClock;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class EvictionHintTest {
+    @Test
+    void refusesEveryCorruptOrTruncatedFile(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve(EvictionHint.FILE);
+        new EvictionHint(12_345, new AccessTable(AccessTable.MIN_BYTES, UsageClock.LAST_USED, 0)).write(file);
+        assertEquals(12_345, EvictionHint.read(file, Long.MAX_VALUE).liveBytes());
+        assertThrows(IOException.class, () -> EvictionHint.read(file, AccessTable.MIN_BYTES - 1));
+
+        byte[] intact = Files.readAllBytes(file);
+        for (int at = 0; at < intact.length; at += at < 300 || at > intact.length - 110 ? 1 : 100) {
+            byte[] flipped = intact.clone();
+            flipped[at] ^= (byte) (1 << at % Byte.SIZE);
+            for (byte[] corrupt : new byte[][] {flipped, Arrays.copyOf(intact, at)}) {
+                Files.write(file, corrupt);
+                assertThrows(IOException.class, () -> EvictionHint.read(file, Long.MAX_VALUE), "at " + at);
+            }
+        }
+    }
+}

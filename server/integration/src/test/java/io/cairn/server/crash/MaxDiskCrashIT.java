@@ -1,0 +1,97 @@
+package io.cairn.server.crash;
+
+import static io.cairn.server.support.DiskCache.CAPACITY;
+import static io.cairn.server.support.DiskCache.LIMIT;
+import static io.cairn.server.support.DiskCache.directives;
+import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.snapshot.peer.Await.awaitInStep;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.server.support.CommandRun;
+import io.cairn.server.support.DiskCache;
+import io.cairn.server.support.RunningServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks {@code maxdisk} across crashes, restarts and a failover. */
+final class MaxDiskCrashIT {
+    @TempDir
+    Path directory;
+
+    private ServerChild start(String... directives) throws IOException {
+        return ServerChild.start(directory.resolve("data"), directory.resolve("log"), null, 0, List.of(directives));
+    }
+
+    @Test
+    void keepsTheLimitAndTheHotKeysAcrossRestarts() throws Exception {
+        String[] lfu = directives("allkeys-lfu", "--lfu-decay-time", "0");
+        try (ServerChild server = start(lfu);
+                DiskCache cache = new DiskCache(server.port())) {
+            cache.fill("a", 3 * CAPACITY);
+            server.kill();
+        }
+        try (ServerChild server = start(lfu);
+                DiskCache cache = new DiskCache(server.port())) {
+            cache.assertFull();
+            cache.set("maxdisk", 2 * LIMIT);
+            cache.fill("hot", 100);
+            assertEquals(100, cache.read("hot", 100));
+            server.terminate();
+        }
+        try (ServerChild server = start(lfu);
+                DiskCache cache = new DiskCache(server.port())) {
+            cache.fill("b", 3 * CAPACITY);
+            cache.assertFull();
+            assertTrue(cache.read("hot", 100) >= 90);
+            server.terminate();
+        }
+        Path hint = directory.resolve("data/EVICTION");
+        byte[] bytes = Files.readAllBytes(hint);
+        bytes[5] ^= 0x40; // in the saved size
+        Files.write(hint, bytes);
+        try (ServerChild server = start(lfu);
+                DiskCache cache = new DiskCache(server.port())) {
+            cache.assertFull();
+            assertTrue(server.messages().contains("wrong checksum"), server.messages());
+        }
+        try (ServerChild server = start("--maxmemory-policy", "allkeys-lfu");
+                DiskCache cache = new DiskCache(server.port())) {
+            cache.fill("c", 2 * CAPACITY);
+            assertEquals(0, cache.number("evicted_keys"));
+        }
+    }
+
+    @Test
+    void aReplicaEvictsOnlyAfterAFailover() throws Exception {
+        try (ServerChild primary = start(directives(
+                        "allkeys-lru", "--min-replicas-to-ack", "1", "--min-replicas-ack-timeout", "600000"));
+                RunningServer replica = RunningServer.start(directives(
+                        "allkeys-lru", "--maxdisk", "" + LIMIT / 2, "--replicaof", "127.0.0.1", "" + primary.port()));
+                DiskCache first = new DiskCache(primary.port());
+                DiskCache second = new DiskCache(replica.port())) {
+            await("the replica counts", () -> first.tryFill("probe", 1).equals("OK"));
+            first.fill("a", 3 * CAPACITY);
+            first.assertFull();
+            awaitInStep(first.client(), second.client());
+            CommandRun.of("check-replicas", "--timeout", 180, "-p", primary.port())
+                    .exited(0);
+            assertTrue(second.awaitSize() > LIMIT * 0.9);
+            assertEquals(0, second.number("evicted_keys"));
+
+            primary.kill();
+            second.client().succeed("REPLICAOF", "NO", "ONE");
+            await("the new primary accepts writes without the other member", () -> {
+                second.client().call("QUORUM", "FORCE");
+                return second.tryFill("probe", 1).equals("OK");
+            });
+            second.assertFull();
+            second.fill("b", CAPACITY);
+            second.assertFull();
+        }
+    }
+}
