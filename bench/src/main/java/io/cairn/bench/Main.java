@@ -13,6 +13,7 @@ import io.cairn.bench.recovery.FullSyncCommand;
 import io.cairn.bench.recovery.PartialSyncCommand;
 import io.cairn.bench.recovery.RestartCommand;
 import io.cairn.bench.recovery.SynchronousCommand;
+import io.cairn.bench.scale.EvictionCommand;
 import io.cairn.bench.scale.ScaleCommand;
 import io.cairn.bench.scale.SlowDiskCommand;
 import picocli.CommandLine;
@@ -33,6 +34,7 @@ import picocli.CommandLine.Command;
             LargeDataCommand.class,
             ScaleCommand.class,
             SlowDiskCommand.class,
+            EvictionCommand.class,
             MixedCommand.class,
             RestartCommand.class,
             FirstSecondsCommand.class,

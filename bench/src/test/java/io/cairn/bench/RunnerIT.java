@@ -114,6 +114,12 @@ class RunnerIT {
     }
 
     @Test
+    void measuresEviction() throws Exception {
+        String printed = print("eviction --memory 0 --parts keys --keys 50000");
+        assertTrue(printed.contains("of the 2,500 that were read"), printed);
+    }
+
+    @Test
     void refusesUnknownMode() {
         CommandLine line = Main.commandLine().setErr(new PrintWriter(new StringWriter()));
         assertEquals(2, line.execute("compare", "--modes", "tape"));

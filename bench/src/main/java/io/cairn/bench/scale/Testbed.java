@@ -1,6 +1,7 @@
 package io.cairn.bench.scale;
 
 import io.cairn.bench.process.MemoryLimit;
+import io.cairn.bench.process.Program;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.SlowDisk;
@@ -80,7 +81,8 @@ final class Testbed implements AutoCloseable {
     }
 
     /** Runs an experiment that needs the tools of Cairn. */
-    void runOnCairn(String title, Dataset dataset, Experiment steps) throws IOException, InterruptedException {
+    void runOnCairn(String title, @Nullable Dataset dataset, Experiment steps)
+            throws IOException, InterruptedException {
         run(title, dataset, options.products().stream().filter(Product::isCairn).toList(), steps);
     }
 
@@ -118,6 +120,14 @@ final class Testbed implements AutoCloseable {
     /** Starts a node without data. */
     Node startEmpty(Product product, long megabytes, SlowDisk disk) throws IOException, InterruptedException {
         return start(product, newDirectory(), true, megabytes, disk);
+    }
+
+    /** Starts Redis 8.6 without persistence, and without a memory limit of the kernel. */
+    ServerProcess startRedis(String... directives) throws IOException, InterruptedException {
+        ServerProcess redis = ServerProcess.peer(
+                "redis", Program.peer("redis-8.6"), newDirectory(), ServerProcess.freePort(), "--save", "");
+        redis.start(directives);
+        return redis;
     }
 
     /** Starts a node on a copy of a dataset. */

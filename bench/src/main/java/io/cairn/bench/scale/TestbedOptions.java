@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * The options that {@code scale} and {@code slow-disk} share.
+ * The options that the commands of this package share.
  *
  * <p><i>Confined to the main thread.</i>
  */
