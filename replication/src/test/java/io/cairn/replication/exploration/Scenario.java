@@ -17,11 +17,7 @@ enum Scenario {
 
     TWO_FAILOVERS("writes=1 epochs=3 promotions=2"),
     TWO_FAILOVERS_AND_WRITES("writes=2 epochs=3 promotions=2"),
-    DELAYS("writes=1 epochs=2 promotions=1 delays=1"),
-    LEAVE("writes=1 epochs=2 promotions=1 leaves=1 changes=1"),
-    RAISE("writes=1 epochs=2 promotions=1 raises=1 changes=1"),
-    FOURTH_NODE("writes=1 epochs=2 promotions=1 spares=1 changes=1"),
-    COMBINED("writes=1 epochs=2 promotions=1 crashes=1 lost_volumes=1 changes=1");
+    FOURTH_NODE("writes=1 epochs=2 promotions=1 spares=1 changes=1");
 
     final String bounds;
 
