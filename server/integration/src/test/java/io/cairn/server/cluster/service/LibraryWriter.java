@@ -8,6 +8,8 @@ import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.ClusterTopologyRefreshOptions;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.api.StatefulRedisClusterConnection;
+import io.lettuce.core.resource.ClientResources;
+import io.lettuce.core.resource.Delay;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -62,7 +64,10 @@ final class LibraryWriter implements AutoCloseable {
     }
 
     static LibraryWriter lettuce(List<Integer> ports) {
-        RedisClusterClient client = RedisClusterClient.create(
+        ClientResources resources = ClientResources.builder()
+                .reconnectDelay(Delay.constant(Duration.ofMillis(100)))
+                .build();
+        RedisClusterClient client = RedisClusterClient.create(resources,
                 ports.stream().map(port -> RedisURI.create("127.0.0.1", port)).toList());
         client.setOptions(ClusterClientOptions.builder()
                 .disconnectedBehavior(DisconnectedBehavior.REJECT_COMMANDS)
@@ -75,7 +80,10 @@ final class LibraryWriter implements AutoCloseable {
         return new LibraryWriter("lettuce")
                 .write(
                         value -> connection.sync().sadd("lettuce", value),
-                        () -> client.shutdown(0, 1, TimeUnit.SECONDS));
+                        () -> {
+client.shutdown(0, 1, TimeUnit.SECONDS);
+resources.shutdown(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+});
     }
 
     static LibraryWriter ioredis(List<Integer> ports, Path directory) throws IOException {

@@ -76,7 +76,7 @@ class MemberElectionIT {
     }
 
     @Test
-    void aSecondShardReceivesSlotsAndFailsOver() throws IOException {
+    void aClusterFailsOverAfterItGrowsAndAfterItShrinks() throws IOException {
         List<Node> first = addThree();
         List<Node> second = addThree();
         Node source = first.get(0);
@@ -85,12 +85,7 @@ class MemberElectionIT {
         cluster.replicate(source, first.get(1), first.get(2));
         cluster.replicate(target, second.get(1), second.get(2));
         source.awaitReply("OK", "SET", KEY, "north");
-        await(
-                "the slots migrate",
-                () -> { // A handover times out if the machine stalls.
-                    source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 4_000, "NODE", target.id);
-                    return target.call("GET", KEY).equals("north");
-                });
+        migrate(first, second);
         awaitVoters("members", first);
         awaitVoters("members", second);
 
@@ -98,5 +93,26 @@ class MemberElectionIT {
         cluster.detectFailures();
         awaitOwner(second);
         source.awaitReply("cluster_state:ok", "CLUSTER", "INFO");
+
+        migrate(second, first);
+        Node owner = awaitOwner(first);
+        first.remove(owner);
+        owner.stop();
+        awaitOwner(first);
+    }
+
+    /** Migrates the slot of the key between the primaries of two shards. A handover times out if the machine stalls. */
+    private static void migrate(List<Node> from, List<Node> to) throws IOException {
+        await("the slots migrate", () -> {
+            for (Node target : to) {
+                if (target.call("GET", KEY).equals("north")) {
+                    return true;
+                }
+                for (Node source : from) { // Replicas refuse it, as the source and as the target.
+                    source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 4_000, "NODE", target.id);
+                }
+            }
+            return false;
+        });
     }
 }
