@@ -67,7 +67,8 @@ final class LibraryWriter implements AutoCloseable {
         ClientResources resources = ClientResources.builder()
                 .reconnectDelay(Delay.constant(Duration.ofMillis(100)))
                 .build();
-        RedisClusterClient client = RedisClusterClient.create(resources,
+        RedisClusterClient client = RedisClusterClient.create(
+                resources,
                 ports.stream().map(port -> RedisURI.create("127.0.0.1", port)).toList());
         client.setOptions(ClusterClientOptions.builder()
                 .disconnectedBehavior(DisconnectedBehavior.REJECT_COMMANDS)
@@ -77,13 +78,10 @@ final class LibraryWriter implements AutoCloseable {
                 .build());
         StatefulRedisClusterConnection<String, String> connection = client.connect();
         connection.setTimeout(Duration.ofSeconds(1));
-        return new LibraryWriter("lettuce")
-                .write(
-                        value -> connection.sync().sadd("lettuce", value),
-                        () -> {
-client.shutdown(0, 1, TimeUnit.SECONDS);
-resources.shutdown(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
-});
+        return new LibraryWriter("lettuce").write(value -> connection.sync().sadd("lettuce", value), () -> {
+            client.shutdown(0, 1, TimeUnit.SECONDS);
+            resources.shutdown(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+        });
     }
 
     static LibraryWriter ioredis(List<Integer> ports, Path directory) throws IOException {
