@@ -21,6 +21,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +68,12 @@ public final class DataDirectory implements Closeable {
     private static final Pattern REPLACED_NAME = Pattern.compile("[0-9]{8}T[0-9]{6}Z-(" + GENERATION + "[0-9]+)");
     private static final DateTimeFormatter REPLACED_TIME =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+    /**
+     * The real paths of the directories that this process has locked. A second attempt must not open the lock file,
+     * because closing any descriptor of a file releases the POSIX locks that the process holds on it.
+     */
+    private static final Set<Path> LOCKED = ConcurrentHashMap.newKeySet();
 
     /** The state of the current generation, as recorded in CURRENT. */
     public enum Stage {
@@ -113,17 +122,43 @@ public final class DataDirectory implements Closeable {
      */
     public static DataDirectory open(EngineOptions options) throws IOException {
         Path root = options.directory();
-        Files.createDirectories(root);
+        Path key = Files.createDirectories(root).toRealPath();
+        if (!LOCKED.add(key)) {
+            throw inUse(root, Long.toString(ProcessHandle.current().pid()));
+        }
+        try {
+            FileChannel channel = lock(root, options);
+            AtomicBoolean isOpen = new AtomicBoolean(true);
+            return new DataDirectory(root, () -> {
+                try {
+                    channel.close();
+                } finally {
+                    if (isOpen.getAndSet(false)) {
+                        LOCKED.remove(key);
+                    }
+                }
+            });
+        } catch (IOException | RuntimeException e) {
+            LOCKED.remove(key);
+            throw e;
+        }
+    }
+
+    private static IOException inUse(Path root, String pid) {
+        return new IOException("data directory " + root + " is in use by a running instance"
+                + (pid.isEmpty() ? "" : " (pid " + pid + ")") + ": stop it, or choose another directory");
+    }
+
+    private static FileChannel lock(Path root, EngineOptions options) throws IOException {
         Path file = root.resolve("LOCK");
         FileChannel channel =
                 FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
         try {
             @Nullable FileLock lock = tryLock(channel, false);
             if (lock == null) {
-                String owner =
-                        Files.readString(file, StandardCharsets.ISO_8859_1).strip();
-                throw new IOException("data directory " + root + " is in use by a running instance"
-                        + (owner.isEmpty() ? "" : " (pid " + owner + ")") + ": stop it, or choose another directory");
+                throw inUse(
+                        root,
+                        Files.readString(file, StandardCharsets.ISO_8859_1).strip());
             }
             channel.truncate(0);
             channel.write(
@@ -131,7 +166,7 @@ public final class DataDirectory implements Closeable {
             if (!options.memory()) {
                 requireHardLinks(root, file);
             }
-            return new DataDirectory(root, channel);
+            return channel;
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
