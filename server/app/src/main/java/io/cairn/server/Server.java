@@ -62,6 +62,7 @@ import io.cairn.server.stats.Rates;
 import io.cairn.server.tls.Tls;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -108,6 +109,7 @@ public final class Server implements AutoCloseable {
     private final ShutdownSequence shutdownSequence;
     private boolean closed;
 
+    /** Assembles the components. {@code undo} receives the steps that release them if this constructor fails. */
     private Server(
             Configuration configuration,
             Engine engine,
@@ -115,7 +117,8 @@ public final class Server implements AutoCloseable {
             DumpFile dump,
             Broker broker,
             ServerCommands.Shutdown shutdown,
-            @Nullable ClusterStart otherCluster)
+            @Nullable ClusterStart otherCluster,
+            List<Runnable> undo)
             throws IOException {
         this.configuration = configuration;
         this.broker = broker;
@@ -141,8 +144,12 @@ public final class Server implements AutoCloseable {
                         descriptors.maxUnidentifiedLinks(),
                         tls)
                 : null;
+        if (cluster != null) {
+            undo.add(cluster::close);
+        }
         replication = new ReplicationService(
                 engine, executor, configuration, this::port, waiters, pause, sessions, counters, tls);
+        undo.add(replication::close);
         if (cluster != null) {
             replication.inCluster(cluster::place);
         }
@@ -231,6 +238,7 @@ public final class Server implements AutoCloseable {
         table.set(named);
         users.begin();
         scheduler = new Scheduler(engine.context(), commands, counters, transactions, waiters, pause, scripts::isBusy);
+        undo.add(scheduler::close);
         replication.replication().feeds().yieldWhile(() -> scheduler.waiting() > 0);
         LogDurability durability = new LogDurability(engine);
         LoopServices services = new LoopServices(
@@ -258,12 +266,7 @@ public final class Server implements AutoCloseable {
             new Addresses(configuration, network).listen();
             monitoring.listen();
         } catch (IOException | RuntimeException e) {
-            monitoring.close();
-            network.close();
-            scheduler.close();
-            if (cluster != null) {
-                cluster.close();
-            }
+            stopServices();
             throw e;
         }
         network.acceptAfter(QUIET_START_MILLIS);
@@ -301,11 +304,14 @@ public final class Server implements AutoCloseable {
         Engine engine = Engine.take(options, executor, steps);
         engine.context().fixedDiskThreads((int) configuration.number(Directives.DISK_THREADS));
         Server server;
+        List<Runnable> undo = new ArrayList<>();
         try {
             settings.follow(engine);
-            server = new Server(configuration, engine, executor, dump, broker, shutdown, cluster);
+            server = new Server(configuration, engine, executor, dump, broker, shutdown, cluster, undo);
+            undo.clear();
             server.listen();
         } catch (IOException | RuntimeException e) {
+            undo.forEach(Runnable::run);
             engine.close();
             throw e;
         }
@@ -323,7 +329,8 @@ public final class Server implements AutoCloseable {
         StreamExecutor executor = new StreamExecutor(new CommandTable(List.of()), new Counters(Clock.SYSTEM));
         try (Engine engine = Engine.take(new EngineSettings(configuration).options(), executor, StepObserver.NONE)) {
             DumpFile dump = new DumpFile(configuration, engine.clock());
-            Server server = new Server(configuration, engine, executor, dump, new Broker(), (save, force) -> {}, null);
+            Server server = new Server(
+                    configuration, engine, executor, dump, new Broker(), (save, force) -> {}, null, new ArrayList<>());
             server.stopServices();
             return server.table();
         }
@@ -442,12 +449,12 @@ public final class Server implements AutoCloseable {
     }
 
     /** Whether {@link #close} had to save an RDB file and could not. */
-    boolean finalSaveFailed() {
+    public boolean finalSaveFailed() {
         return shutdownSequence.finalSaveFailed();
     }
 
-    /** See {@link ShutdownSequence#awaitReplicas}. */
-    boolean awaitReplicas() {
+    /** Pauses writes and waits for the replicas before a shutdown. Returns false if SHUTDOWN ABORT cancels it. */
+    public boolean awaitReplicas() {
         return shutdownSequence.awaitReplicas();
     }
 
