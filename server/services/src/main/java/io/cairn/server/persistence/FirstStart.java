@@ -18,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * Imports another server's files into a keyspace that has never been written to: the files that {@code load-rdb} names,
@@ -82,8 +81,13 @@ public final class FirstStart {
         }
         long keys = load(engine, DataFiles.at(found.get(0)), "move " + found.get(0) + " away");
         for (Path other : found.subList(1, found.size())) {
-            LOG.atLevel(keys == 0 ? Level.WARN : Level.INFO)
-                    .log("not loaded, since {} with {} keys takes precedence file={}", found.get(0), keys, other);
+            // Not LOG.atLevel, because a program that embeds the server may have SLF4J 1.7.
+            String message = "not loaded, since {} with {} keys takes precedence file={}";
+            if (keys == 0) {
+                LOG.warn(message, found.get(0), keys, other);
+            } else {
+                LOG.info(message, found.get(0), keys, other);
+            }
         }
         for (Path each : found) {
             known.add(each);

@@ -28,12 +28,6 @@ final class Certificates {
     /** Bounds the number of signatures that one peer can have us verify. */
     static final int MAX_CHAIN_LENGTH = 16;
 
-    static {
-        // RFC 5280 forbids an empty issuer, but OpenSSL accepts it and the self-signed issuer of cert-manager produces
-        // it.
-        System.setProperty(Properties.X509_ALLOW_EMPTY_ISSUER_CERT, "true");
-    }
-
     private Certificates() {}
 
     /** Initialized on first use, because that is slow. The provider is not registered with the JDK. */
@@ -49,6 +43,10 @@ final class Certificates {
         try {
             return parse(CertificateFactory.getInstance("X.509"), der);
         } catch (CertificateException strict) {
+            // RFC 5280 forbids an empty issuer, but OpenSSL accepts it and the self-signed issuer of cert-manager
+            // produces it. The property is set only when needed, because it also affects a program that embeds the
+            // server.
+            System.setProperty(Properties.X509_ALLOW_EMPTY_ISSUER_CERT, "true");
             try {
                 return parse(CertificateFactory.getInstance("X.509", lenientProvider()), der);
             } catch (CertificateException e) {
