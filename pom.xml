@@ -233,6 +233,16 @@
         <artifactId>server-app</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <dependency>
+        <groupId>io.cairn</groupId>
+        <artifactId>cairn-embedded</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.cairn</groupId>
+        <artifactId>cairn-junit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
 
       <dependency>
         <groupId>org.rocksdb</groupId>

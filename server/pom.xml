@@ -26,6 +26,9 @@
     <module>services</module>
     <module>backup</module>
     <module>app</module>
+    <module>embedded</module>
+    <module>junit</module>
+    <module>example</module>
     <module>integration</module>
   </modules>
 </project>

@@ -44,6 +44,8 @@ final class ExampleRunner implements AutoCloseable {
             "it runs the tests or the benchmarks",
             "\\bhelm install ",
             "it needs Kubernetes, and ChartIT covers it",
+            "EmbeddedCairn",
+            "it is Java, and ExampleIT covers it",
             "archive-command",
             "it would upload to remote storage",
             "bin/cairn[- ]cluster(?! create)",

@@ -31,6 +31,7 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
     private static final long MIB = 1 << 20;
     private static final long PROCESS_BYTES = 128 * MIB;
     private static final long MIN_BESIDE_HEAP_BYTES = 48 * MIB;
+    private static final long EMBEDDED_BYTES = 64 * MIB;
     private static final long MIN_POOL_BYTES = 16 * MIB;
     private static final long MAX_WRITE_BUFFER_BYTES = 160 * MIB;
     private static final int HEAP_PERCENT = 30;
@@ -51,6 +52,23 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
         return of(configured, MachineMemory.read(), Runtime.getRuntime().maxMemory());
     }
 
+    /**
+     * Computes the budget of a server inside another program. The heap belongs to that program, so the budget covers
+     * only the memory outside it.
+     *
+     * @param configured the budget, or 0 for the default
+     * @throws IllegalArgumentException if the budget exceeds the available memory or is too small
+     */
+    public static MemoryBudget embedded(long configured) {
+        long bytes = configured == 0 ? EMBEDDED_BYTES : configured;
+        requireAvailable(bytes, MachineMemory.read());
+        if (bytes < MIN_BESIDE_HEAP_BYTES) {
+            throw new IllegalArgumentException("memory-budget is " + (bytes >> 20)
+                    + " MB, but an embedded server needs at least " + (MIN_BESIDE_HEAP_BYTES >> 20) + " MB");
+        }
+        return divide(bytes, Runtime.getRuntime().maxMemory(), bytes);
+    }
+
     /** The default budget for an amount of available memory. In a container, the pool gets part of the rest too. */
     public static long defaultBytes(long availableBytes) {
         return availableBytes / 4 * 3;
@@ -66,12 +84,16 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
         return Math.max(MIN_BYTES, budgetBytes) / 4 * 5;
     }
 
-    static MemoryBudget of(long configured, MachineMemory machine, long heapBytes) {
+    private static void requireAvailable(long configured, MachineMemory machine) {
         if (configured > machine.limitBytes()) {
             throw new IllegalArgumentException(
                     "memory-budget is " + (configured >> 20) + " MB, but the machine or its container has "
                             + (machine.limitBytes() >> 20) + " MB: lower it, or give the container more");
         }
+    }
+
+    static MemoryBudget of(long configured, MachineMemory machine, long heapBytes) {
+        requireAvailable(configured, machine);
         long minBytes = PROCESS_BYTES + heapBytes + MIN_BESIDE_HEAP_BYTES;
         if (configured != 0 && configured < minBytes) {
             throw new IllegalArgumentException("memory-budget is " + (configured >> 20) + " MB; with a heap of "
@@ -80,7 +102,10 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
                     + " which fits the heap to it");
         }
         long bytes = configured == 0 ? defaultBytes(machine, heapBytes) : configured;
-        long besideHeap = Math.max(MIN_BESIDE_HEAP_BYTES, bytes - PROCESS_BYTES - heapBytes);
+        return divide(bytes, heapBytes, Math.max(MIN_BESIDE_HEAP_BYTES, bytes - PROCESS_BYTES - heapBytes));
+    }
+
+    private static MemoryBudget divide(long bytes, long heapBytes, long besideHeap) {
         long memtables = Math.min(Math.min(MAX_WRITE_BUFFER_BYTES, besideHeap / 8), heapBytes / 16 * 5);
         return new MemoryBudget(bytes, heapBytes, memtables, besideHeap - memtables);
     }

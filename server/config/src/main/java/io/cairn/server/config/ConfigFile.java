@@ -87,6 +87,22 @@ public final class ConfigFile {
         }
     }
 
+    /**
+     * Loads lines that are already split into words. They cannot include files.
+     *
+     * @throws ConfigException with a one-line message that gives the line and the cause
+     */
+    public static void loadLines(Configuration into, List<ConfigLine> lines) {
+        ConfigFile file = new ConfigFile(into);
+        for (ConfigLine line : lines) {
+            try {
+                file.apply(line);
+            } catch (ConfigException e) {
+                throw new ConfigException(file.explained(line.text(), String.valueOf(e.getMessage())));
+            }
+        }
+    }
+
     /** Applies a line that sets a directive, or one of the few special lines such as {@code user}. */
     private void apply(ConfigLine line) {
         List<String> words = line.words();

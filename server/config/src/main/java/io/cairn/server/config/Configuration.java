@@ -48,6 +48,7 @@ public final class Configuration {
     private final List<String> warnings = new ArrayList<>();
     private final Map<String, String> renamedCommands = new LinkedHashMap<>();
     private final List<UserLine> userLines = new ArrayList<>();
+    private final boolean isEmbedded;
     private volatile Supplier<List<String>> users = List::of;
     private volatile Consumer<String> password = value -> {};
     private volatile List<SavePoint> savePoints = List.of();
@@ -55,11 +56,25 @@ public final class Configuration {
 
     /** Creates a configuration with the default values. */
     public Configuration() {
+        this(false);
+    }
+
+    private Configuration(boolean isEmbedded) {
+        this.isEmbedded = isEmbedded;
         for (Directive directive : directives()) {
             byName.put(directive.name(), directive);
             directive.aliases().forEach(alias -> byName.put(alias, directive));
             values.put(directive.name(), directive.defaultValue());
         }
+    }
+
+    /** Creates a configuration with the default values, for a server that shares its JVM with another program. */
+    public static Configuration embedded() {
+        return new Configuration(true);
+    }
+
+    boolean isEmbedded() {
+        return isEmbedded;
     }
 
     /** All directives, with the ignored directives of Redis last. */

@@ -76,10 +76,15 @@ public final class EngineSettings {
         return configuration.text(Directives.ENGINE).equals("memory");
     }
 
+    private MemoryBudget configuredBudget() {
+        long bytes = number(Directives.MEMORY_BUDGET);
+        return configuration.isEmbedded() ? MemoryBudget.embedded(bytes) : MemoryBudget.of(bytes);
+    }
+
     /** How the memory of the process is divided. */
     public MemoryBudget budget() {
         try {
-            MemoryBudget budget = MemoryBudget.of(number(Directives.MEMORY_BUDGET));
+            MemoryBudget budget = configuredBudget();
             long memtableBytes = number(Directives.ROCKS_MEMTABLE);
             MemoryBudget divided = memtableBytes == 0 ? budget : budget.withMemtableBytes(memtableBytes);
             return divided.withPoolOfAtMost(orElse(Directives.MAXMEMORY, Long.MAX_VALUE));
@@ -139,7 +144,7 @@ public final class EngineSettings {
 
     private Optional<String> oversizedCaches() {
         try {
-            long share = MemoryBudget.of(number(Directives.MEMORY_BUDGET)).poolBytes();
+            long share = configuredBudget().poolBytes();
             long rows = Math.min(number(Directives.ROCKS_ROW_CACHE), RocksOptions.maxRowCacheBytes());
             return number(Directives.ROCKS_BLOCK_CACHE) <= share - rows
                     ? Optional.empty()

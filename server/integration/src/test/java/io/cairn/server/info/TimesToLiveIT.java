@@ -2,8 +2,8 @@ package io.cairn.server.info;
 
 import static io.cairn.snapshot.peer.Await.await;
 
+import io.cairn.embedded.EmbeddedCairn;
 import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
 import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -17,8 +17,9 @@ final class TimesToLiveIT {
     @ParameterizedTest
     @ValueSource(strings = {"memory", "rocksdb"})
     void averagesAreOfTheKeysThatExpire(String engine) throws Exception {
-        try (RunningServer server = RunningServer.start("--engine", engine);
-                RawClient client = server.connect()) {
+        try (EmbeddedCairn server =
+                        EmbeddedCairn.builder().directive("engine", engine).start();
+                RawClient client = new RawClient(server.port())) {
             long now = System.currentTimeMillis();
             for (int i = 0; i < 10_000; i++) { // more than are looked at in a round
                 client.send("SET key" + i + " 1 PXAT " + (now + (i % 2 == 0 ? 100 : 200) * HOUR_MILLIS) + "\r\n");

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.RunningServer;
+import io.cairn.embedded.EmbeddedCairn;
 import io.cairn.snapshot.peer.Await;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisFuture;
@@ -50,7 +50,9 @@ final class ClientsIT {
 
     @Test
     void jedis() throws IOException {
-        try (RunningServer server = RunningServer.start("--requirepass", "secret");
+        try (EmbeddedCairn server = EmbeddedCairn.builder()
+                        .directive("requirepass", "secret")
+                        .start();
                 Jedis jedis = new Jedis("127.0.0.1", server.port(), PATIENCE_MILLIS)) {
             jedis.auth("secret");
             assertEquals("PONG", jedis.ping());
@@ -82,7 +84,7 @@ final class ClientsIT {
                 .protocol(RedisProtocol.RESP3)
                 .socketTimeoutMillis(PATIENCE_MILLIS)
                 .build();
-        try (RunningServer server = RunningServer.start();
+        try (EmbeddedCairn server = EmbeddedCairn.builder().start();
                 Jedis other = new Jedis("127.0.0.1", server.port(), PATIENCE_MILLIS);
                 UnifiedJedis caching = redis.clients.jedis.RedisClient.builder()
                         .hostAndPort("127.0.0.1", server.port())
@@ -125,7 +127,7 @@ final class ClientsIT {
 
     @Test
     void lettuce() throws Exception {
-        try (RunningServer server = RunningServer.start()) {
+        try (EmbeddedCairn server = EmbeddedCairn.builder().start()) {
             RedisClient client = RedisClient.create(RedisURI.create("127.0.0.1", server.port()));
             try (StatefulRedisConnection<String, String> connection = client.connect()) {
                 RedisCommands<String, String> commands = connection.sync();
@@ -167,7 +169,7 @@ final class ClientsIT {
 
     @Test
     void redisson() throws IOException {
-        try (RunningServer server = RunningServer.start()) {
+        try (EmbeddedCairn server = EmbeddedCairn.builder().start()) {
             Config config = new Config();
             config.setCodec(StringCodec.INSTANCE);
             config.useSingleServer()

@@ -3,19 +3,21 @@ package io.cairn.server.replication;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.embedded.EmbeddedCairn;
+import io.cairn.junit.CairnExtension;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests a disconnected replica that is configured not to serve stale data. */
+@ExtendWith(CairnExtension.class)
 class StaleDataIT {
     /** The role changes between MULTI and EXEC. */
     @Test
-    void isNotServedToATransactionThatWasBegunBefore() throws IOException {
-        try (Peer peer = Peer.start();
-                RunningServer server = RunningServer.start()) {
+    void isNotServedToATransactionThatWasBegunBefore(EmbeddedCairn server) throws IOException {
+        try (Peer peer = Peer.start()) {
             for (String[] command :
                     new String[][] {{"GET", "key"}, {"INFO", "keyspace"}, {"EXISTS", "key"}, {"TIME"}}) {
                 String theirs = replyToExec(peer.port(), command);

@@ -2,17 +2,19 @@ package io.cairn.server.command.streams;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.embedded.EmbeddedCairn;
+import io.cairn.junit.CairnExtension;
 import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Approximate trimming of streams follows the configuration while the server runs. */
+@ExtendWith(CairnExtension.class)
 class TrimIT {
     @Test
-    void trimsInBlocksOfTheEntriesThatAreConfiguredNow() throws IOException {
-        try (RunningServer server = RunningServer.start();
-                RawClient wire = server.connect()) {
+    void trimsInBlocksOfTheEntriesThatAreConfiguredNow(EmbeddedCairn server) throws IOException {
+        try (RawClient wire = new RawClient(server.port())) {
             for (int i = 1; i <= 5; i++) {
                 wire.call("XADD", "s", Integer.toString(i), "a", "b");
             }

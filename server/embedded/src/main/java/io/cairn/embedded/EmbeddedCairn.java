@@ -1,0 +1,204 @@
+package io.cairn.embedded;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A Cairn server inside this JVM. Clients connect to it over TCP, as to any Redis server.
+ *
+ * <pre>{@code
+ * try (EmbeddedCairn cairn = EmbeddedCairn.builder().start();
+ *         Jedis jedis = new Jedis(cairn.host(), cairn.port())) {
+ *     jedis.set("greeting", "hello");
+ * }
+ * }</pre>
+ *
+ * <p>The server runs, and keeps the JVM alive, until it is closed or a client sends SHUTDOWN. It never exits the JVM,
+ * installs no signal handlers or shutdown hooks, and logs through SLF4J. Several servers can run at once.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class EmbeddedCairn implements Closeable {
+    private static final String HOST = "127.0.0.1";
+
+    private final Lifecycle<Instance> lifecycle;
+    private final int port;
+    private final Path directory;
+    private final boolean isTemporary;
+
+    private EmbeddedCairn(Lifecycle<Instance> lifecycle, int port, Path directory, boolean isTemporary) {
+        this.lifecycle = lifecycle;
+        this.port = port;
+        this.directory = directory;
+        this.isTemporary = isTemporary;
+    }
+
+    /** Returns a builder for a server on a free port, with its data in a temporary directory. */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /** The address for clients in this program, 127.0.0.1. */
+    public String host() {
+        return HOST;
+    }
+
+    /** The port on which the server started to listen. */
+    public int port() {
+        return port;
+    }
+
+    /** The address as {@code redis://127.0.0.1:port}, without credentials. */
+    public URI uri() {
+        return URI.create("redis://" + HOST + ":" + port);
+    }
+
+    /** The absolute path of the data directory. */
+    public Path directory() {
+        return directory;
+    }
+
+    /** Returns false once the server has stopped, after {@link #close}, SHUTDOWN or the failure of one of its threads. */
+    public boolean isRunning() {
+        return lifecycle.isRunning();
+    }
+
+    /**
+     * Lets the replicas catch up, closes all connections, makes the data durable and releases the port and the
+     * directory. A temporary directory is deleted. The call cannot be interrupted, and further calls have no effect.
+     *
+     * @throws IOException if the shutdown failed, or if the server had stopped because one of its threads failed
+     */
+    @Override
+    public synchronized void close() throws IOException {
+        try {
+            lifecycle.stop();
+        } catch (IOException e) {
+            cleanUp(directory, isTemporary, e);
+            throw e;
+        }
+        cleanUp(directory, isTemporary);
+    }
+
+    private static void cleanUp(Path directory, boolean isTemporary) throws IOException {
+        if (isTemporary && Files.exists(directory)) {
+            try (Stream<Path> files = Files.walk(directory)) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+
+    private static void cleanUp(Path directory, boolean isTemporary, Throwable failure) {
+        try {
+            cleanUp(directory, isTemporary);
+        } catch (IOException e) {
+            failure.addSuppressed(e);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "Cairn at " + HOST + ":" + port + " in " + directory;
+    }
+
+    /**
+     * The settings of a server. One builder can start several servers.
+     *
+     * <p><i>Confined to one thread until it is configured.</i>
+     */
+    public static final class Builder {
+        private static final String LOGGING = "the host configures logging, through SLF4J";
+        private static final String PROCESS = "the process belongs to the host";
+        private static final Map<String, String> REFUSED = Map.of(
+                "dir", "call directory(Path)",
+                "port", "call port(int)",
+                "include", "set each directive of the file",
+                "logfile", LOGGING,
+                "loglevel", LOGGING,
+                "daemonize", PROCESS,
+                "pidfile", PROCESS,
+                "supervised", PROCESS);
+
+        private final List<List<String>> directives = new ArrayList<>();
+        private @Nullable Path directory;
+        private int port;
+
+        private Builder() {
+            directive("bind", HOST);
+            directive("io-threads", "1");
+        }
+
+        /** Keeps the data in this directory, which is created if necessary and is never deleted. */
+        public Builder directory(Path directory) {
+            this.directory = directory.toAbsolutePath().normalize();
+            return this;
+        }
+
+        /**
+         * Listens on this port. The default, 0, selects a free one.
+         *
+         * @throws IllegalArgumentException if the port is not between 0 and 65535
+         */
+        public Builder port(int port) {
+            if (port < 0 || port > 65_535) {
+                throw new IllegalArgumentException("port must be between 0 and 65535, not " + port);
+            }
+            this.port = port;
+            return this;
+        }
+
+        /**
+         * Adds a line of the configuration file, such as {@code directive("appendfsync", "always")}. Each value is one
+         * argument and needs no quotes. {@link #start} validates the line.
+         *
+         * @throws IllegalArgumentException if the directive does not apply to an embedded server
+         */
+        public Builder directive(String name, String... values) {
+            String remedy = REFUSED.get(name.toLowerCase(Locale.ROOT));
+            if (remedy != null) {
+                throw new IllegalArgumentException("an embedded server has no directive " + name + ": " + remedy);
+            }
+            directives.add(
+                    Stream.concat(Stream.of(name), List.of(values).stream()).toList());
+            return this;
+        }
+
+        /** Makes the server a replica of another one. It synchronizes in the background after {@link #start}. */
+        public Builder replicaOf(EmbeddedCairn primary) {
+            return directive("replicaof", primary.host(), Integer.toString(primary.port()));
+        }
+
+        /**
+         * Starts a server, and returns when it has recovered its data and accepts commands. The call cannot be
+         * interrupted.
+         *
+         * @throws IllegalArgumentException if a directive is unknown or has an invalid value
+         * @throws IOException if the directory is locked, corrupt or not writable, or if the port is in use
+         */
+        public EmbeddedCairn start() throws IOException {
+            List<List<String>> lines = new ArrayList<>(directives);
+            lines.add(List.of("port", Integer.toString(port)));
+            boolean isTemporary = directory == null;
+            Path path = directory == null ? Files.createTempDirectory("cairn-").toAbsolutePath() : directory;
+            try {
+                Lifecycle<Instance> lifecycle = new Lifecycle<>(stop -> Instance.start(lines, path, stop));
+                return new EmbeddedCairn(lifecycle, lifecycle.start().server().port(), path, isTemporary);
+            } catch (IOException | RuntimeException | Error e) {
+                cleanUp(path, isTemporary, e);
+                throw e;
+            }
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package io.cairn.server.embedding;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.embedded.EmbeddedCairn;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the effects of embedded servers on their process, with {@link HostProgram}. */
+class HostProcessIT {
+    @TempDir
+    Path directory;
+
+    @Test
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    void startsAndStopsLeakNothingAndChangeNoGlobalState() throws Exception {
+        System.out.println(run(0, "cycles", System.getProperty("cairn.embedded.cycles", "12")));
+    }
+
+    /** A process loses its POSIX lock when it closes any descriptor of the file. */
+    @Test
+    void refusedStartKeepsDirectoryLockedForOtherProcesses() throws Exception {
+        try (EmbeddedCairn server = EmbeddedCairn.builder()
+                .directive("engine", "memory")
+                .directive("wal", "no")
+                .start()) {
+            Path link = Files.createSymbolicLink(directory.resolve("link"), server.directory());
+            assertThrows(IOException.class, EmbeddedCairn.builder().directory(link)::start);
+            String output = run(1, "start", link.toString());
+            assertTrue(output.contains("is in use by a running instance"), output);
+        }
+    }
+
+    private String run(int status, String... arguments) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xms256m",
+                "-Xmx256m",
+                "-XX:+AlwaysPreTouch",
+                "-XX:+UseSerialGC",
+                "-XX:MarkSweepAlwaysCompactCount=1", // otherwise a full collection leaves some garbage in place
+                "-XX:TieredStopAtLevel=1",
+                "--add-opens=java.base/java.lang=ALL-UNNAMED",
+                "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
+                "-Djava.io.tmpdir=" + directory,
+                "-Djdk.net.hosts.file=" + System.getProperty("jdk.net.hosts.file", "/dev/null"),
+                "-cp",
+                System.getProperty("java.class.path"),
+                HostProgram.class.getName()));
+        command.addAll(List.of(arguments));
+        Path file = directory.resolve("output");
+        ProcessBuilder builder =
+                new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(file.toFile());
+        // With these, malloc returns freed memory to the system, so that the resident size shows leaks.
+        builder.environment().put("MALLOC_ARENA_MAX", "1");
+        builder.environment().put("MALLOC_MMAP_THRESHOLD_", "65536");
+        Process process = builder.start();
+        try {
+            int actual = process.waitFor();
+            String output = String.join(
+                    "\n",
+                    Files.readAllLines(file).stream()
+                            .filter(line -> !line.contains(" INFO "))
+                            .toList());
+            assertEquals(status, actual, output);
+            return output;
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+}
