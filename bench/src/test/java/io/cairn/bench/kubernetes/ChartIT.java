@@ -93,6 +93,40 @@ class ChartIT {
     }
 
     @Test
+    void clusterLosesNoWrite() throws Exception {
+        try (Release release = new Release(api, "cluster", directory);
+                Writer writer = install(release, "mode=cluster")) {
+            upgrade(release, writer);
+            restartAll(release, writer);
+            deletePrimaryVolume(release, writer);
+            awaitCluster(release, writer, 1);
+        }
+    }
+
+    @Test
+    void changingTheNumberOfShardsLosesNoWrite() throws Exception {
+        try (Release release = new Release(api, "shards", directory);
+                Writer writer = installWithoutTls(release, "shards=2")) {
+            awaitCluster(release, writer, 2);
+
+            // While the shard cannot be drained, Helm must not remove it.
+            for (int i = 0; i < 3; i++) {
+                release.kill("cairn-shard1-" + i);
+            }
+            refuses(release, "pre-upgrade hooks failed", "shards=1", "--timeout=3s");
+            assertEquals(2, release.statefulSets().size());
+            release.startAndStopPods();
+
+            release.apply("shards=1");
+            awaitCluster(release, writer, 1);
+
+            // The shard returns with the volumes that it has left.
+            release.apply("shards=2");
+            awaitCluster(release, writer, 2);
+        }
+    }
+
+    @Test
     void installsOptionalObjectsAndRefusesUnsafeValues() throws Exception {
         for (String kind : List.of("ServiceMonitor", "PrometheusRule")) {
             api.succeed("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", """
@@ -167,6 +201,12 @@ class ChartIT {
         return new Writer(release, sockets, PASSWORD);
     }
 
+    private static Writer installWithoutTls(Release release, String setting) throws IOException {
+        release.createSecret("auth", Map.of("password", PASSWORD));
+        release.apply(setting, "auth.secretName=auth");
+        return new Writer(release, SocketFactory.getDefault(), PASSWORD);
+    }
+
     private static void upgrade(Release release, Writer writer) throws IOException {
         writer.verify();
         release.apply("config=memory-budget 256mb\nmaxclients 777");
@@ -201,5 +241,15 @@ class ChartIT {
             Await.awaitText(field, () -> Writer.text(writer.call(writer.primary(), "INFO", "replication")));
         }
         return writer.primary();
+    }
+
+    private static void awaitCluster(Release release, Writer writer, int shards) throws IOException {
+        assertEquals(3 * shards, release.pods("server").size());
+        for (Pod pod : release.pods("server")) {
+            for (String field : List.of("cluster_known_nodes:" + 3 * shards, "cluster_size:" + shards)) {
+                Await.awaitText(field, () -> Writer.text(writer.call(pod, "CLUSTER", "INFO")));
+            }
+        }
+        writer.verify();
     }
 }
