@@ -6,6 +6,7 @@
 
   <groupId>io.cairn</groupId>
   <artifactId>cairn</artifactId>
+  <!-- The jars, the packages and the chart take their version from here. "mvn versions:set" changes it. -->
   <version>0.1.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Cairn</name>
@@ -32,6 +33,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
+    <!-- A fixed time in the jars makes the build reproducible. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <archunit.version>1.5.0</archunit.version>
@@ -74,6 +76,7 @@
     <cairn.test.java>${maven.multiModuleProjectDirectory}/bin/java-isolated</cairn.test.java>
     <cairn.test.jdk/>
     <cairn.lint.jdk/>
+    <cairn.javadoc.jdk/>
     <cairn.test.heap>-Xmx1g</cairn.test.heap>
     <!--
       The options of test JVMs and their child JVMs. They are short-lived and share few cores, so the optimizing compiler
@@ -245,6 +248,26 @@
       </dependency>
 
       <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-all</artifactId>
+        <version>${netty.version}</version>
+        <exclusions>
+          <!-- Native libraries that the server never loads. -->
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-codec-native-quic</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-resolver-dns-native-macos</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-transport-native-kqueue</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdb.version}</version>
@@ -403,6 +426,19 @@
     <testOutputDirectory>${project.build.directory}/test-${cairn.classes}</testOutputDirectory>
     <!-- Each class directory has its own jars, because a jar built from the other one would look up to date. -->
     <finalName>${project.artifactId}-${cairn.classes}</finalName>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <directory>${maven.multiModuleProjectDirectory}</directory>
+        <targetPath>META-INF</targetPath>
+        <includes>
+          <include>LICENSE</include>
+          <include>NOTICE</include>
+        </includes>
+      </resource>
+    </resources>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -441,31 +477,47 @@
           <version>3.6.2</version>
           <configuration>
             <createDependencyReducedPom>false</createDependencyReducedPom>
-            <transformers>
-              <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
-              <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheLicenseResourceTransformer"/>
-            </transformers>
+            <!-- Modules must not declare filters of their own, because those would replace these. -->
             <filters>
               <filter>
                 <artifact>*:*</artifact>
                 <excludes>
-                  <exclude>META-INF/*.SF</exclude>
-                  <exclude>META-INF/*.DSA</exclude>
-                  <exclude>META-INF/*.RSA</exclude>
-                  <exclude>META-INF/MANIFEST.MF</exclude>
-                  <exclude>META-INF/INDEX.LIST</exclude>
-                  <exclude>META-INF/maven/**</exclude>
-                  <exclude>META-INF/versions/*/module-info.class</exclude>
-                  <exclude>module-info.class</exclude>
-                  <!-- Native libraries for unsupported platforms. Without them the jar is a third of the size. -->
+                  <!-- Native libraries for anything but Linux with glibc on x86-64 and ARM64. -->
                   <exclude>**/*.dll</exclude>
                   <exclude>**/*.dylib</exclude>
                   <exclude>**/*.jnilib</exclude>
-                  <exclude>librocksdbjni-linux32*</exclude>
-                  <exclude>librocksdbjni-linux-ppc64le*</exclude>
-                  <exclude>librocksdbjni-linux-s390x*</exclude>
-                  <exclude>librocksdbjni-linux-riscv64*</exclude>
+                  <exclude>**/*-musl.so</exclude>
+                  <exclude>%regex[.*(linux32|i386|ppc64le|riscv64|s390x).*[.]so]</exclude>
+                  <!-- These would overwrite each other. server/app collects them in META-INF/licenses. -->
+                  <exclude>META-INF/LICENSE.*</exclude>
+                  <exclude>META-INF/NOTICE.*</exclude>
+                  <exclude>META-INF/*-LICENSE</exclude>
+                  <exclude>META-INF/license/**</exclude>
+                  <!-- The signature of a jar is invalid once its classes are merged into another. -->
+                  <exclude>META-INF/*.SF</exclude>
+                  <exclude>META-INF/*.DSA</exclude>
+                  <exclude>META-INF/*.RSA</exclude>
+                  <!-- The shaded jar is not a module, but jdeps, which lists the JDK modules for the image, would treat it as one. -->
+                  <exclude>module-info.class</exclude>
+                  <exclude>META-INF/versions/*/module-info.class</exclude>
+                  <!-- Such a file, from a library or an earlier build, would take precedence over ConsoleLog. -->
+                  <exclude>logback.xml</exclude>
                 </excludes>
+              </filter>
+              <!-- Otherwise the JDK instantiates this provider, which is slow, whenever it searches for a missing one. -->
+              <filter>
+                <artifact>org.bouncycastle:*</artifact>
+                <excludes>
+                  <exclude>META-INF/services/java.security.Provider</exclude>
+                </excludes>
+              </filter>
+              <!-- Only one file of the library is used; the others are for bundlers. -->
+              <filter>
+                <artifact>org.webjars.npm:*</artifact>
+                <includes>
+                  <include>META-INF/maven/**</include>
+                  <include>META-INF/resources/webjars/*/*/dist/chart.umd.js</include>
+                </includes>
               </filter>
             </filters>
           </configuration>
@@ -474,6 +526,16 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.12.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>versions-maven-plugin</artifactId>
+          <version>2.18.0</version>
+          <configuration>
+            <generateBackupPoms>false</generateBackupPoms>
+            <processAllModules>true</processAllModules>
+            <updateBuildOutputTimestampPolicy>never</updateBuildOutputTimestampPolicy>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -779,7 +841,6 @@ java.util.Date#&lt;init&gt;()
         <spotless.check.skip>true</spotless.check.skip>
         <forbiddenapis.skip>true</forbiddenapis.skip>
         <enforcer.skip>true</enforcer.skip>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
       <build>
         <plugins>
@@ -822,6 +883,48 @@ java.util.Date#&lt;init&gt;()
                 <configuration>
                   <skip>true</skip>
                 </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!-- For packaging/release: adds source and Javadoc jars. server/app adds the bill of materials. -->
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.3.1</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <doclint>none</doclint>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <quiet>true</quiet>
+              <additionalOptions>${cairn.javadoc.jdk}</additionalOptions>
+              <additionalJOptions>
+                <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+                <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
+              </additionalJOptions>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
               </execution>
             </executions>
           </plugin>
@@ -898,6 +1001,16 @@ java.util.Date#&lt;init&gt;()
       </activation>
       <properties>
         <cairn.test.jdk>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</cairn.test.jdk>
+      </properties>
+    </profile>
+    <!-- Newer JDKs would add 4 MB of fonts to each Javadoc jar. -->
+    <profile>
+      <id>jdk-javadoc</id>
+      <activation>
+        <jdk>[23,)</jdk>
+      </activation>
+      <properties>
+        <cairn.javadoc.jdk>--no-fonts</cairn.javadoc.jdk>
       </properties>
     </profile>
   </profiles>

@@ -128,26 +128,6 @@
               <goal>shade</goal>
             </goals>
             <configuration>
-              <artifactSet>
-                <excludes>
-                  <exclude>io.netty:netty-codec-native-quic</exclude>
-                  <exclude>io.netty:netty-resolver-dns-native-macos</exclude>
-                  <exclude>io.netty:netty-transport-native-kqueue</exclude>
-                </excludes>
-              </artifactSet>
-              <filters>
-                <!-- The signature of a jar is invalid once its classes are merged into another. -->
-                <filter>
-                  <artifact>org.bouncycastle:*</artifact>
-                  <excludes>
-                    <exclude>META-INF/*.SF</exclude>
-                    <exclude>META-INF/*.DSA</exclude>
-                    <exclude>META-INF/*.RSA</exclude>
-                    <!-- Otherwise the JDK instantiates this provider, which is slow, whenever it searches for a missing one. -->
-                    <exclude>META-INF/services/java.security.Provider</exclude>
-                  </excludes>
-                </filter>
-              </filters>
               <!-- Keep the module's plain jar too, because bench depends on it. -->
               <outputFile>${project.build.directory}/cairn-bench.jar</outputFile>
               <transformers>
@@ -161,7 +141,6 @@
                   </manifestEntries>
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheLicenseResourceTransformer"/>
               </transformers>
             </configuration>
           </execution>

@@ -14,6 +14,10 @@
   <name>Cairn :: server :: app</name>
   <description>Assembles the server, and holds the command line tools. Builds server/target/cairn-server.jar.</description>
 
+  <properties>
+    <cairn.licenses>${project.build.outputDirectory}/META-INF/licenses</cairn.licenses>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.cairn</groupId>
@@ -81,6 +85,98 @@
 
   <build>
     <plugins>
+      <!--
+        META-INF/licenses has the list of the libraries in the jar, and a directory of licence texts for each Maven group.
+        The texts come from the libraries' jars, or from src/main/resources if those have none. PackagedJarIT checks
+        that every library has its texts.
+      -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>libraries</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>list</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <excludeGroupIds>io.cairn</excludeGroupIds>
+              <outputScope>false</outputScope>
+              <sort>true</sort>
+              <outputFile>${cairn.licenses}/libraries.txt</outputFile>
+            </configuration>
+          </execution>
+          <execution>
+            <id>licenses</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>unpack</goal>
+            </goals>
+            <configuration>
+              <includes>META-INF/**/*LICENSE*,META-INF/**/NOTICE*</includes>
+              <markersDirectory>${project.build.directory}/markers-${cairn.classes}</markersDirectory>
+              <artifactItems>
+                <!-- Of Netty's jars, only this one has the notices of the whole project. -->
+                <artifactItem>
+                  <groupId>io.netty</groupId>
+                  <artifactId>netty-codec-native-quic</artifactId>
+                  <version>${netty.version}</version>
+                  <classifier>linux-x86_64</classifier>
+                  <outputDirectory>${cairn.licenses}/io.netty</outputDirectory>
+                  <fileMappers>
+                    <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
+                  </fileMappers>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>io.netty</groupId>
+                  <artifactId>netty-tcnative-boringssl-static</artifactId>
+                  <classifier>linux-x86_64</classifier>
+                  <outputDirectory>${cairn.licenses}/io.netty/tcnative</outputDirectory>
+                  <fileMappers>
+                    <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
+                  </fileMappers>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.bouncycastle</groupId>
+                  <artifactId>bcpkix-jdk18on</artifactId>
+                  <outputDirectory>${cairn.licenses}/org.bouncycastle</outputDirectory>
+                  <fileMappers>
+                    <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
+                  </fileMappers>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.slf4j</groupId>
+                  <artifactId>slf4j-api</artifactId>
+                  <outputDirectory>${cairn.licenses}/org.slf4j</outputDirectory>
+                  <fileMappers>
+                    <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
+                  </fileMappers>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.webjars.npm</groupId>
+                  <artifactId>chart.js</artifactId>
+                  <outputDirectory>${cairn.licenses}/org.webjars.npm</outputDirectory>
+                  <fileMappers>
+                    <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
+                  </fileMappers>
+                </artifactItem>
+                <!-- This jar has the texts that all jars of the SDK share, and those of its copy of Jackson. -->
+                <artifactItem>
+                  <groupId>software.amazon.awssdk</groupId>
+                  <artifactId>third-party-jackson-core</artifactId>
+                  <version>${aws-sdk.version}</version>
+                  <outputDirectory>${cairn.licenses}/software.amazon.awssdk</outputDirectory>
+                  <fileMappers>
+                    <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
+                  </fileMappers>
+                </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
@@ -91,48 +187,6 @@
               <goal>shade</goal>
             </goals>
             <configuration>
-              <artifactSet>
-                <excludes>
-                  <exclude>io.netty:netty-codec-native-quic</exclude>
-                  <exclude>io.netty:netty-resolver-dns-native-macos</exclude>
-                  <exclude>io.netty:netty-transport-native-kqueue</exclude>
-                </excludes>
-              </artifactSet>
-              <filters>
-                <!-- Only one file of the library is served; the others are for bundlers. -->
-                <filter>
-                  <artifact>org.webjars.npm:*</artifact>
-                  <includes>
-                    <include>META-INF/maven/**</include>
-                    <include>META-INF/resources/webjars/*/*/LICENSE*</include>
-                    <include>META-INF/resources/webjars/*/*/dist/chart.umd.js</include>
-                  </includes>
-                </filter>
-                <!-- The signature of a jar is invalid once its classes are merged into another. -->
-                <filter>
-                  <artifact>org.bouncycastle:*</artifact>
-                  <excludes>
-                    <exclude>META-INF/*.SF</exclude>
-                    <exclude>META-INF/*.DSA</exclude>
-                    <exclude>META-INF/*.RSA</exclude>
-                    <!-- Otherwise the JDK instantiates this provider, which is slow, whenever it searches for a missing one. -->
-                    <exclude>META-INF/services/java.security.Provider</exclude>
-                  </excludes>
-                </filter>
-                <!--
-                  The shaded jar is not a module, but jdeps, which lists the JDK modules for the image, would treat it
-                  as one.
-                -->
-                <filter>
-                  <artifact>*:*</artifact>
-                  <excludes>
-                    <exclude>module-info.class</exclude>
-                    <exclude>META-INF/versions/*/module-info.class</exclude>
-                    <!-- Such a file, from a library or an earlier build, would take precedence over ConsoleLog. -->
-                    <exclude>logback.xml</exclude>
-                  </excludes>
-                </filter>
-              </filters>
               <!-- Keep the module's plain jar too, because bench depends on it. -->
               <outputFile>${project.basedir}/../target/cairn-server.jar</outputFile>
               <transformers>
@@ -147,7 +201,6 @@
                   </manifestEntries>
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheLicenseResourceTransformer"/>
               </transformers>
             </configuration>
           </execution>
@@ -155,4 +208,32 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.1</version>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <configuration>
+                  <projectType>application</projectType>
+                  <includeProvidedScope>false</includeProvidedScope>
+                  <outputFormat>json</outputFormat>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -4,12 +4,14 @@ import static io.cairn.snapshot.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.tls.TestAuthority;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.FreePort;
 import io.cairn.snapshot.peer.RespClient;
+import java.io.File;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
@@ -18,13 +20,19 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Uses every feature once, through the launchers and the packaged jar. The other tests run on the class path, so they cannot notice a class,
@@ -34,6 +42,9 @@ class PackagedJarIT {
     /** The key is encrypted, so that the code that decrypts it is loaded too. */
     private static final String TLS = " --tls-cert-file ../server.crt --tls-key-file ../encrypted.key"
             + " --tls-key-file-pass secret --tls-ca-cert-file ../ca.crt";
+
+    private static final File JAR =
+            Shell.ROOT.resolve("server/target/cairn-server.jar").toFile();
 
     @TempDir
     static Path directory;
@@ -142,6 +153,72 @@ class PackagedJarIT {
         String mapped = Files.readString(Path.of("/proc/" + server.process().pid() + "/maps"));
         assertTrue(mapped.contains("netty_transport_native_epoll"), "epoll");
         assertTrue(mapped.contains("netty_tcnative"), "BoringSSL");
+    }
+
+    @Test
+    void containsNativeLibrariesOnlyForSupportedPlatforms() throws IOException {
+        assertEquals(
+                Set.of(
+                        "librocksdbjni-linux64.so",
+                        "librocksdbjni-linux-aarch64.so",
+                        "net/jpountz/util/linux/amd64/liblz4-java.so",
+                        "net/jpountz/util/linux/aarch64/liblz4-java.so",
+                        "META-INF/native/libnetty_tcnative_linux_x86_64.so",
+                        "META-INF/native/libnetty_tcnative_linux_aarch_64.so",
+                        "META-INF/native/libnetty_transport_native_epoll_x86_64.so",
+                        "META-INF/native/libnetty_transport_native_epoll_aarch_64.so",
+                        "META-INF/native/libnetty_transport_native_io_uring42_x86_64.so",
+                        "META-INF/native/libnetty_transport_native_io_uring42_aarch_64.so"),
+                entries("(.*\\.(so|dll|dylib|jnilib))"));
+    }
+
+    /** A new library fails this test until its licence has been reviewed; CONTRIBUTING.md has the steps. */
+    @Test
+    void everyLibraryHasLicenceTextsAndADebianCopyrightEntry() throws IOException {
+        Set<String> groups = matches("(?m)^ +([\\w.-]+):[\\w.-]+:jar:", entry("META-INF/licenses/libraries.txt"));
+        assertTrue(groups.contains("org.rocksdb"), groups.toString());
+        assertEquals(groups, entries("META-INF/licenses/([\\w.-]+)/.*(LICENSE|NOTICE).*"), "licence texts");
+        String copyright = Files.readString(Shell.ROOT.resolve("packaging/debian/copyright"));
+        assertEquals(groups, matches("(?m)^  ([\\w.-]+)  ", copyright), "packaging/debian/copyright");
+    }
+
+    /** Libraries have files of the same names. */
+    @ParameterizedTest
+    @ValueSource(strings = {"LICENSE", "NOTICE"})
+    void containsCairnsOwn(String name) throws IOException {
+        assertEquals(Files.readString(Shell.ROOT.resolve(name)), entry("META-INF/" + name));
+    }
+
+    @Test
+    void reportsTheVersionOfTheRootPom() throws IOException {
+        Set<String> version =
+                matches("(?m)^  <version>(.*)</version>", Files.readString(Shell.ROOT.resolve("pom.xml")));
+        assertEquals(version, matches("^cairn (\\S+)", shell.run("cairn --version")));
+        assertEquals(version, Set.of(Await.field(client.text("INFO", "server"), "cairn_version")));
+    }
+
+    private static String entry(String name) throws IOException {
+        try (ZipFile jar = new ZipFile(JAR)) {
+            ZipEntry entry = jar.getEntry(name);
+            assertNotNull(entry, name);
+            return new String(jar.getInputStream(entry).readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    /** The first group of the pattern, for each entry of the jar whose name matches it. */
+    private static Set<String> entries(String pattern) throws IOException {
+        try (ZipFile jar = new ZipFile(JAR)) {
+            return matches(
+                    "(?m)^" + pattern + "$", jar.stream().map(ZipEntry::getName).collect(Collectors.joining("\n")));
+        }
+    }
+
+    private static Set<String> matches(String pattern, String text) {
+        return Pattern.compile(pattern)
+                .matcher(text)
+                .results()
+                .map(match -> match.group(1))
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     @Test

@@ -25,7 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks that the files, headings and classes to which the manual refers exist. */
 class ManualLinksTest {
     private static final Path ROOT = Scratch.root().toAbsolutePath().normalize();
-    private static final List<String> TOP_LEVEL_PAGES = List.of("README.md", "CHANGELOG.md", "CONTRIBUTING.md");
+    private static final List<String> TOP_LEVEL_PAGES =
+            List.of("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md");
 
     /** The packages contain only these and the top-level pages, so a link to anything else would be broken there. */
     private static final List<String> PACKAGED_PATHS = List.of("docs", "conf/cairn.conf", "conf/monitoring");

@@ -1,0 +1,18 @@
+name: Release build
+
+# Ordinary builds test the packages, but do not build them from scratch or add the other files of a release.
+on:
+  schedule:
+    - cron: '43 3 * * 1'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  release:
+    uses: ./.github/workflows/run.yml
+    with:
+      command: >-
+        apt-get install -y --no-install-recommends openjdk-17-jdk-headless maven &&
+        packaging/reproduce && packaging/test target/reproduce/first
