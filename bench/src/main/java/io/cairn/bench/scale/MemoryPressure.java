@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /**
  * Checks that two nodes with full caches stay within their memory limits during a full resync, while clients write and
@@ -46,7 +47,8 @@ record MemoryPressure(Testbed testbed, SlowDisk disk, Node.Clients clients, Data
                     node.complete(clients, (testbed.megabytes() << 18) / BLOCK_BYTES, strings.gets());
                     testbed.print("before", "%s", describe(node));
                 }
-                testbed.print("large requests", "%,d", resyncUnderLargeRequests(primary, replica));
+                long requests = resyncUnderLargeRequests(primary, replica);
+                testbed.print("large requests", "%,d; %d clients evicted", requests, evictedClients(primary.server()));
                 testbed.print("primary", "%s", describe(primary));
                 testbed.print("replica", "%s", describe(replica));
             }
@@ -84,16 +86,28 @@ record MemoryPressure(Testbed testbed, SlowDisk disk, Node.Clients clients, Data
         byte[] value = new byte[bytes];
         new SplittableRandom(client).nextBytes(value);
         long requests = 0;
-        try (Jedis jedis = server.client()) {
-            for (; !done.get(); requests += 2) {
-                // An element takes more memory than a string, which is stored in chunks.
-                jedis.hset(key, key, value);
-                if (!Arrays.equals(value, jedis.hget(key, key))) {
-                    throw new IllegalStateException("a large value has changed");
+        while (!done.get()) {
+            long evicted = evictedClients(server);
+            try (Jedis jedis = server.client()) {
+                for (; !done.get(); requests += 2) {
+                    // An element takes more memory than a string, which is stored in chunks.
+                    jedis.hset(key, key, value);
+                    if (!Arrays.equals(value, jedis.hget(key, key))) {
+                        throw new IllegalStateException("a large value has changed");
+                    }
+                }
+            } catch (JedisConnectionException e) {
+                // The server keeps its memory limit by disconnecting the client with the largest buffers.
+                if (evictedClients(server) == evicted) {
+                    throw e;
                 }
             }
         }
         return requests;
+    }
+
+    private static long evictedClients(ServerProcess server) {
+        return Long.parseLong(Objects.requireNonNull(server.info("stats", "evicted_clients")));
     }
 
     private static String describe(Node node) throws IOException, InterruptedException {
