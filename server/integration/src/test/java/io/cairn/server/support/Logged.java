@@ -21,16 +21,22 @@ public final class Logged {
     /** All bytes of the server's log. */
     public static byte[] bytes(RunningServer server) throws IOException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
-        try (Stream<Path> files = Files.walk(server.directory())) {
-            for (Path file : files.filter(name -> name.toString().endsWith(".log"))
-                    .sorted()
-                    .toList()) {
-                if (file.getParent().endsWith("wal")) {
+        // A walk of the whole directory would fail when the server deletes a file of its row store.
+        for (Path generation : list(server.directory())) {
+            Path wal = generation.resolve("wal");
+            for (Path file : Files.isDirectory(wal) ? list(wal) : List.<Path>of()) {
+                if (file.toString().endsWith(".log")) {
                     all.writeBytes(Files.readAllBytes(file));
                 }
             }
         }
         return all.toByteArray();
+    }
+
+    private static List<Path> list(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.sorted().toList();
+        }
     }
 
     /** The commands in a stream as text, their names in lower case. */
