@@ -73,8 +73,8 @@ public final class ClusterMachine {
         heartbeats = new Heartbeats(members, ports, messenger, detector, claims);
         votes = new Votes(members, ports, messenger);
         manualFailover = new ManualFailover(members, ports, messenger);
-        resignation = new Resignation(members, ports, electorate, manualFailover);
         shard = new ShardReports(members, ports, messenger, claims, role);
+        resignation = new Resignation(members, ports, electorate, manualFailover, shard);
         guard = new ElectionGuard(members, ports, messenger, shard);
         election = new Election(members, ports, messenger, role, manualFailover, guard, electorate);
         migration = new ReplicaMigration(members, ports, role, electorate);
@@ -198,6 +198,9 @@ public final class ClusterMachine {
             if (doMembersVote != electorate.isByMembers()) {
                 doMembersVote = !doMembersVote;
                 LOG.info("failover voters of this shard changed voters={}", doMembersVote ? "members" : "primaries");
+                if (!doMembersVote && electorate.hasTooFewPrimaries()) {
+                    LOG.warn("this shard can no longer fail over by itself, which needs three eligible Cairn nodes");
+                }
             }
             detector.evaluate();
             isChanged |= members.takeChanged();

@@ -46,13 +46,18 @@ final class Electorate {
         return !ids().isEmpty();
     }
 
+    /** Returns whether the primaries with slots have no majority once one of them has failed. */
+    boolean hasTooFewPrimaries() {
+        return members.all().stream().filter(Member::isVoter).count() < MIN_VOTERS;
+    }
+
     /** Returns the IDs of the members that decide, or an empty set if the primaries do. */
     private Set<String> ids() {
         Member primary = members.myPrimary();
         if (primary == null
                 || !primary.isVoter()
                 || ports.isLoading()
-                || members.all().stream().filter(Member::isVoter).count() >= MIN_VOTERS
+                || !hasTooFewPrimaries()
                 || members.all().stream().anyMatch(Member::isForeign)) {
             return Set.of();
         }

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Hands the role of a primary that is shutting down to one of the {@linkplain Electorate members} of its shard. It starts
- * a manual failover with the most advanced replica, and with the next one if that disconnects.
+ * a manual failover with the most advanced replica, and with the next one if that disconnects or falls silent.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
@@ -22,10 +22,12 @@ final class Resignation {
     private final NodePorts ports;
     private final Electorate electorate;
     private final ManualFailover manualFailover;
+    private final ShardReports shard;
     private CompletableFuture<Boolean> outcome = CompletableFuture.completedFuture(false);
     private long untilMillis;
 
-    Resignation(Members members, NodePorts ports, Electorate electorate, ManualFailover manualFailover) {
+    Resignation(Members members, NodePorts ports, Electorate electorate, ManualFailover manualFailover, ShardReports shard) {
+        this.shard = shard;
         this.members = members;
         this.ports = ports;
         this.electorate = electorate;
@@ -70,6 +72,7 @@ final class Resignation {
         Link link = member.link;
         return member.primary() == members.myself()
                 && !member.isFailing()
+                && shard.recent(member) != null // The node timeout can be longer than the handover.
                 && !member.is(NodeFlag.NO_FAILOVER)
                 && link != null
                 && link.wire() != null;

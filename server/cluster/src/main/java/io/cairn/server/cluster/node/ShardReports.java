@@ -85,7 +85,9 @@ final class ShardReports implements Candidacy.Transport {
         return reports;
     }
 
-    private @Nullable ShardState recent(Member member) {
+    /** Returns the last report of a node of this shard, or null if it has been silent for a few seconds. */
+    @Nullable
+    ShardState recent(Member member) {
         return ports.nowMillis() - member.stateMillis <= FRESH_MILLIS && isInShard(member) ? member.state : null;
     }
 

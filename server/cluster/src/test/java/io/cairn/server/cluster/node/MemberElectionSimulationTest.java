@@ -216,6 +216,19 @@ class MemberElectionSimulationTest {
         cluster.recover();
     }
 
+    @Seeded(runs = 2)
+    void aPrimaryResignsInFavourOfTheOtherReplicaIfTheFirstOneIsSilent(long seed) {
+        create(seed, 1, 2, 1);
+        world.nodes.forEach(node -> node.timeoutMillis = 15_000);
+        node(2).isCorrupt = true;
+        cluster.run(2_000);
+        node(1).stop(10_000);
+        CompletableFuture<Boolean> replaced = node(0).machine().resign();
+        cluster.await("the handover ends", replaced::isDone);
+        assertTrue(replaced.join());
+        assertTrue(isPrimary(2));
+    }
+
     /** With its later epoch, the successor would win the slot back, and the target would delete the keys. */
     @Seeded(runs = 2)
     void aSuccessorDoesNotClaimASlotThatTheOtherShardHasTaken(long seed) {
