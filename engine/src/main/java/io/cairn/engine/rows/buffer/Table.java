@@ -112,9 +112,12 @@ public final class Table {
         return deletions;
     }
 
-    /** The share of the entries that replace or delete a row of an older layer. Call it after writing has finished. */
+    /**
+     * The rows of older layers that this table replaces or deletes, as a share of its own rows, and at most 1. Tombstones
+     * are too small to count as rows. Call it after writing has finished.
+     */
     public double replacingShare() {
-        return (double) (count - newEntries) / Math.max(1, count);
+        return Math.min(1, (double) (count - newEntries) / Math.max(1, count - deletions));
     }
 
     // ---- the writer

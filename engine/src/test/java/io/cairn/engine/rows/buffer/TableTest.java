@@ -67,6 +67,24 @@ class TableTest {
         records.retire();
     }
 
+    /** A cache at its limit deletes one old row for each new one, so it does not grow. */
+    @Test
+    void aDeletionForEachNewRowCountsAsReplacingAllOfThem() {
+        Records records = new Records(0);
+        Table table = new Table(Family.ROWS, records, 0);
+        for (byte i = 0; i < 10; i++) {
+            byte[] key = {1, i};
+            table.put(RowHash.of(0, key), 0, key, new byte[100], true);
+        }
+        assertEquals(0, table.replacingShare());
+        for (byte i = 0; i < 10; i++) {
+            byte[] key = {2, i};
+            table.put(RowHash.of(0, key), 0, key, RowChanges.DELETED, false);
+        }
+        assertEquals(1, table.replacingShare());
+        records.retire();
+    }
+
     private static NewerRows pin(Table table) {
         return new PinnedTables(table, null, new LongAdder());
     }
