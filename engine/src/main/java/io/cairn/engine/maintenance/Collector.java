@@ -94,6 +94,7 @@ public final class Collector {
         }
         List<byte[]> versions = marks(keyspace, SystemRows.TRASHED_VERSION, MARKS_PER_RUN);
         versions.removeIf(mark -> !keyspace.isGarbage(version(mark)));
+        settle(keyspace, versions); // a version may have become garbage since it was listed
         marksFound = versions.size();
         int done = 0;
         if (!versions.isEmpty()) {
@@ -120,12 +121,16 @@ public final class Collector {
                 marks.add(cursor.key());
             }
         }
+        settle(keyspace, marks);
+        return marks;
+    }
+
+    /** A mark becomes visible before the other rows of its commit, which must be measured and collected too. */
+    private void settle(Keyspace keyspace, List<byte[]> marks) {
         if (!marks.isEmpty()) {
-            // A mark becomes visible before the other rows of its commit, which must be collected too.
             keyspace.awaitCommit();
             dropped.measure(keyspace);
         }
-        return marks;
     }
 
     /** Collects the leading versions that fit in one batch, and returns their number. */

@@ -70,15 +70,23 @@ public record FamilyFiles(long version, long blobBytes, List<Sst> files) {
         }
         List<Sst> found = new ArrayList<>();
         database.work("list its files", db -> {
+            // With the properties from before and after the listing, a concurrent compaction hides no files.
             Map<String, TableProperties> tables = new HashMap<>();
             db.getPropertiesOfAllTables(database.handle(family))
                     .forEach((path, table) -> tables.put(name(path), table));
-            for (LevelMetaData level :
-                    db.getColumnFamilyMetaData(database.handle(family)).levels()) {
+            List<LevelMetaData> levels =
+                    db.getColumnFamilyMetaData(database.handle(family)).levels();
+            if (!levels.stream()
+                    .flatMap(level -> level.files().stream())
+                    .allMatch(file -> tables.containsKey(name(file.fileName())))) {
+                db.getPropertiesOfAllTables(database.handle(family))
+                        .forEach((path, table) -> tables.put(name(path), table));
+            }
+            for (LevelMetaData level : levels) {
                 for (SstFileMetaData file : level.files()) {
                     String name = name(file.fileName());
                     TableProperties table = tables.get(name);
-                    if (table != null) { // otherwise the file is newer than this version
+                    if (table != null) { // otherwise the file existed only during the listing
                         found.add(Sst.of(name, level.level(), file.size(), table));
                     }
                 }

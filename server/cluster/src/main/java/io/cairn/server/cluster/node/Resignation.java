@@ -26,7 +26,12 @@ final class Resignation {
     private CompletableFuture<Boolean> outcome = CompletableFuture.completedFuture(false);
     private long untilMillis;
 
-    Resignation(Members members, NodePorts ports, Electorate electorate, ManualFailover manualFailover, ShardReports shard) {
+    Resignation(
+            Members members,
+            NodePorts ports,
+            Electorate electorate,
+            ManualFailover manualFailover,
+            ShardReports shard) {
         this.shard = shard;
         this.members = members;
         this.ports = ports;

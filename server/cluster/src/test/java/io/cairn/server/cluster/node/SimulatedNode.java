@@ -92,6 +92,7 @@ final class SimulatedNode implements NodePorts {
 
     /** Whether its heartbeats look like those of Redis or of an earlier release. */
     boolean isForeign;
+
     long timeoutMillis = TIMEOUT_MILLIS;
 
     /** How long the disk takes at most. */
