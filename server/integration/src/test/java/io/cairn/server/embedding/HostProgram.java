@@ -137,6 +137,8 @@ final class HostProgram {
     private static List<String> javaThreads() {
         return Thread.getAllStackTraces().keySet().stream()
                 .map(Thread::getName)
+                // RocksDB runs ldd once, and the JDK keeps this thread for a minute afterwards.
+                .filter(name -> !name.startsWith("process reaper"))
                 .sorted()
                 .toList();
     }
