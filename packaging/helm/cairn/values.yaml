@@ -13,6 +13,8 @@ minReplicasToAck: 1
 failureTimeoutMillis: 5000
 # More lines for cairn.conf. They override the chart's.
 config: ""
+# Allows an upgrade while a pod is not ready, for a repair. Writes can stop meanwhile.
+upgradeWhenNotReady: false
 
 # The image that bin/cairn-package builds. The tag is required.
 image:

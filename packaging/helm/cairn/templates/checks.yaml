@@ -19,5 +19,10 @@
 {{- if gt (int .spec.replicas) (int $.Values.nodesPerShard) }}
 {{- fail (printf "nodesPerShard cannot be lowered while %s has %d pods, because an election would wait for the removed ones: see docs/kubernetes.md" $shard (int .spec.replicas)) }}
 {{- end }}
+{{- /* The controller replaces the highest pod even if a lower one is down. */}}
+{{- $notReady := sub (int .status.replicas) (int .status.readyReplicas) }}
+{{- if and (gt $notReady 0) (ne $.Values.mode "standalone") (not $.Values.upgradeWhenNotReady) }}
+{{- fail (printf "%s has pods that are not ready, so replacing another one could stop writes: wait, or set upgradeWhenNotReady=true for a repair" $shard) }}
+{{- end }}
 {{- end }}
 {{- end }}

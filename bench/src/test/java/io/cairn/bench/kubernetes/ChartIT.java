@@ -177,6 +177,20 @@ class ChartIT {
 
             refuses(release, "nodesPerShard cannot be lowered", "auth.enabled=false", "shards=3");
             refuses(release, "mode cannot be changed", "auth.enabled=false", "mode=sentinel");
+
+            api.succeed(
+                    "PATCH",
+                    release.path("/apis/apps/v1", "statefulsets/cairn-shard1/status"),
+                    "{\"status\": {\"replicas\": 5, \"readyReplicas\": 4}}");
+            refuses(
+                    release,
+                    "cairn-shard1 has pods that are not ready",
+                    "auth.enabled=false",
+                    "shards=3",
+                    "nodesPerShard=5");
+            helm = release.attempt(
+                    "auth.enabled=false", "shards=3", "nodesPerShard=5", "upgradeWhenNotReady=true", "--no-hooks");
+            assertEquals(0, helm.awaitExit(), helm::toString);
         }
     }
 
