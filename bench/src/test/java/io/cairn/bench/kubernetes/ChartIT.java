@@ -189,7 +189,12 @@ class ChartIT {
                     "shards=3",
                     "nodesPerShard=5");
             helm = release.attempt(
-                    "auth.enabled=false", "shards=3", "nodesPerShard=5", "upgradeWhenNotReady=true", "--no-hooks");
+                    "auth.enabled=false",
+                    "shards=3",
+                    "nodesPerShard=5",
+                    "persistence.storageClass=fast",
+                    "upgradeWhenNotReady=true",
+                    "--no-hooks");
             assertEquals(0, helm.awaitExit(), helm::toString);
         }
     }
