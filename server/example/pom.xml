@@ -6,7 +6,7 @@
   <!-- This project has no parent, so it sees Cairn's artifacts as a user's project does. -->
   <groupId>io.cairn</groupId>
   <artifactId>cairn-example</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>1.0.0</version>
   <name>Cairn :: example</name>
   <description>Tests the embedded server with older versions of JUnit, Netty and SLF4J than Cairn's, and without Logback.</description>
 
