@@ -29,7 +29,7 @@ class RunnerIT {
     }
 
     @Test
-    void comparesWorkOnCollections() throws Exception {
+    void comparesCollectionWorkloads() throws Exception {
         String printed = run("compare --modes disk,redis --rounds 1 --warmup 0 --requests 5000 --clients 5 --settle 0"
                 + " --pipeline 16 --elements 200,1000 --workloads incr,mset,lpush,rpop,lrange_100,sadd,spop,hset,hgetall,zadd,"
                 + "zpopmin,zrange,zscore,zrank,zcount");
@@ -38,7 +38,7 @@ class RunnerIT {
     }
 
     @Test
-    void killsAndFindsEverythingAgain() throws Exception {
+    void measuresRestartAfterKill() throws Exception {
         String printed = run(
                 "restart --servers cairn,redis --keys 2000 --rounds 1 --write-millis 200 --baseline " + Scratch.root());
         assertTrue(printed.contains("cairn"), printed);
@@ -52,7 +52,7 @@ class RunnerIT {
     }
 
     @Test
-    void synchronizesAllPairs() throws Exception {
+    void measuresFullResyncForAllServerPairs() throws Exception {
         String printed = run("fullsync --keys 2000 --rounds 1 --writers 3");
         assertTrue(printed.contains("redis -> cairn"), printed);
         assertTrue(printed.contains("cairn -> redis"), printed);
@@ -66,13 +66,13 @@ class RunnerIT {
     }
 
     @Test
-    void bringsReplicasBackWithoutFullSynchronization() throws Exception {
+    void reconnectsReplicasWithoutFullResync() throws Exception {
         String printed = run("partial --megabytes 3 --rounds 1 --stopped 1");
         assertEquals(4, count(printed, "1 of 1"), printed);
     }
 
     @Test
-    void asksALargeSortedSetAndDeletesALargeSet() throws Exception {
+    void queriesLargeSortedSetAndDeletesLargeSet() throws Exception {
         StringWriter out = new StringWriter();
         CommandLine line = Main.commandLine().setOut(new PrintWriter(out));
         String[] arguments = ("large --members 3000 --deleted 3000 --requests 20 --out "

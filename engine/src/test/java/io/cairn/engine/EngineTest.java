@@ -219,7 +219,7 @@ class EngineTest {
     /** A node that was started on a copy meanwhile goes on under other ids. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void primaryBeginsAHistoryAtEachStartAndKnowsAllItContinues(boolean memory) throws IOException {
+    void primaryTakesANewIdAtEachStartAndKeepsAllPreviousIds(boolean memory) throws IOException {
         List<LogIdentity.Former> formers = new ArrayList<>();
         for (int start = 0; start < 4; start++) {
             try (Engine engine = open(memory)) {
@@ -237,7 +237,7 @@ class EngineTest {
     }
 
     @Test
-    void emptyDirectoryThatIsCopiedIsNewInBothPlaces() throws IOException {
+    void emptyDirectoryGetsANewIdAtEachStart() throws IOException {
         String id;
         try (Engine engine = open(false)) {
             id = engine.identity().id();
@@ -251,7 +251,7 @@ class EngineTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void filesAreLoadedUnderAnIdThatNoCopyHas(boolean memory) throws IOException {
+    void loadingFilesChangesTheReplicationId(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
             String id = engine.identity().id();
             engine.load(sink -> sink.string(0, "k".getBytes(US_ASCII), -1, "v".getBytes(US_ASCII)));
@@ -261,7 +261,7 @@ class EngineTest {
 
     /** The log of a replica may begin at 0 and lead to nothing: there a Redis server stands that has loaded its dump file. */
     @Test
-    void rowsOnDiskAreTakenIntoMemory() throws IOException {
+    void memoryEngineImportsRowsFromDisk() throws IOException {
         try (Engine engine = open(false)) {
             engine.follow();
             Staging staging = engine.stage("b".repeat(40), 0);
@@ -283,7 +283,7 @@ class EngineTest {
 
     /** The log goes on from the snapshot through all that followed. */
     @Test
-    void memoryBeginsFromASnapshotUnderAnyFormerId() throws IOException {
+    void memoryEngineRecoversFromSnapshotWithAnyPreviousId() throws IOException {
         SnapshotSource.Position position;
         try (Engine engine = open(true)) {
             run(engine, 0, "SET", "a", "1");
@@ -353,7 +353,7 @@ class EngineTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void isNewUntilSomethingIsWrittenOrLoaded(boolean memory) throws IOException {
+    void isNewUntilTheFirstWriteOrLoad(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
             assertTrue(engine.isNew());
             assertThrows(
@@ -376,7 +376,7 @@ class EngineTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void promotionWinsOverWhatTheFormerPrimaryStillSays(boolean memory) throws IOException {
+    void promotionRejectsLateSnapshotAndIdOfFormerPrimary(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
             run(engine, 0, "SET", "own", "1");
             engine.follow();
@@ -397,7 +397,7 @@ class EngineTest {
     }
 
     @Test
-    void countsKeysThatExpireWhenTheyAreWritten() throws IOException {
+    void countsKeysThatAreLazilyExpiredByAWrite() throws IOException {
         try (Engine engine = open(true)) {
             run(engine, 0, "SET", "one", "v", "PXAT", "1000100");
             run(engine, 0, "SET", "other", "v", "PXAT", "1000100");
@@ -426,7 +426,7 @@ class EngineTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void whatWasMovedAwayIsNotCollectedWithTheDatabaseItWasIn(boolean memory) throws IOException {
+    void movedKeySurvivesFlushOfItsFormerDatabase(boolean memory) throws IOException {
         String large = "x".repeat(200_000);
         byte[] key = "big".getBytes(US_ASCII);
         try (Engine engine = open(memory)) {
@@ -448,7 +448,7 @@ class EngineTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void replicaDoesNotKeepWhenFlushedKeysWouldHaveExpired(boolean memory) throws IOException {
+    void replicaRemovesExpiryEntriesOfFlushedKeys(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
             run(engine, 0, "SET", "k", "v", "PXAT", "9000000");
             run(engine, 0, "FLUSHALL");
@@ -459,7 +459,7 @@ class EngineTest {
     }
 
     @Test
-    void flushedKeysAreCollectedSomeAtATimeAndTheirSpaceComesBack() throws IOException {
+    void flushedKeysAreCollectedIncrementallyAndTheirSpaceIsReclaimed() throws IOException {
         try (Engine engine = open(false)) {
             Random random = new Random(1);
             byte[] half = new byte[400];
@@ -503,7 +503,7 @@ class EngineTest {
     }
 
     @Test
-    void spaceOfManyValuesThatAreNotLargeComesBackAtOnce() throws IOException {
+    void flushallReclaimsSpaceOfManyMediumValuesPromptly() throws IOException {
         try (Engine engine = open(false)) {
             Random random = new Random(1);
             for (int i = 0; i < 60; i++) {
@@ -522,7 +522,7 @@ class EngineTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void janitorDeletesDueKeysAndCollectsGarbage(boolean memory) throws IOException {
+    void janitorDeletesExpiredKeysAndCollectsGarbage(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
             for (int i = 0; i < 700; i++) {
                 run(engine, 0, "SET", "k" + i, "v", "PXAT", Long.toString(1_000_100 + i % 3));
@@ -550,7 +550,7 @@ class EngineTest {
     }
 
     @Test
-    void deletesNothingByItselfWhileItIsHeldStill() throws IOException {
+    void activeExpiryStopsWhilePaused() throws IOException {
         try (Engine engine = open(true)) {
             run(engine, 0, "SET", "k", "v", "PXAT", "1000100");
             AtomicBoolean still = new AtomicBoolean(true);
@@ -569,7 +569,7 @@ class EngineTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void replicaHidesDueKeysButKeepsThem(boolean memory) throws IOException {
+    void replicaHidesExpiredKeysButKeepsThem(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
             run(engine, 0, "SET", "k", "v", "PXAT", "1000100");
             engine.follow();
@@ -582,7 +582,7 @@ class EngineTest {
 
     /** A restart replays what is not flushed, with cold code. */
     @Test
-    void rowsAreFlushedLongBeforeTheLogIsAsLongAsItMayBe() throws IOException {
+    void flushesPeriodicallyBeforeTheWalLimitIsReached() throws IOException {
         try (Engine engine = open(false)) {
             for (int i = 0; i < 5; i++) {
                 run(engine, 0, "SET", "k" + i, "v".repeat(1 << 20));

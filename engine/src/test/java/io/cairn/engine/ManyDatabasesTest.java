@@ -53,7 +53,7 @@ class ManyDatabasesTest {
     /** Up to 255 databases are counted in one row, more in a row each: in whatever order a directory has had them. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void countsKeysHoweverManyDatabasesThereAre(boolean memory) throws IOException {
+    void countsKeysWithAnyNumberOfDatabases(boolean memory) throws IOException {
         int last = AppliedState.MAX_DATABASES - 1;
         try (Engine engine = open(memory, 16)) {
             run(engine, 3, "SET", "a", "1");

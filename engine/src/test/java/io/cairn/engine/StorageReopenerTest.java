@@ -63,7 +63,7 @@ class StorageReopenerTest {
     /** With rows in memory there is nothing that they could be made of while they are in use. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void opensRowsAnewAfterAFailureBehindTheLog(boolean memory) throws IOException {
+    void reopensRowStoreAfterAFailureThatFollowsTheWalAppend(boolean memory) throws IOException {
         AtomicBoolean failing = new AtomicBoolean();
         StepObserver steps = step -> {
             if (step == Step.BEFORE_ROWS && failing.getAndSet(false)) {

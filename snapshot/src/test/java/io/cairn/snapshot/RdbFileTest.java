@@ -73,7 +73,7 @@ class RdbFileTest {
     }
 
     @Test
-    void leavesNothingWhenTheNameCannotBeTaken() throws IOException {
+    void leavesNothingIfTheRenameFails() throws IOException {
         Files.createDirectories(directory.resolve("dump.rdb/occupied"));
         assertThrows(
                 IOException.class,
@@ -82,7 +82,7 @@ class RdbFileTest {
     }
 
     @Test
-    void countsBytesBehindTheRdb() throws IOException {
+    void countsTrailingBytesAfterTheRdb() throws IOException {
         RdbFile.save(directory, "dump.rdb", HEADER, RdbWriteOptions.FILE, RandomDump.of(1, 5)::drain);
         Path file = directory.resolve("dump.rdb");
         Files.write(file, new byte[77], StandardOpenOption.APPEND);
@@ -93,7 +93,7 @@ class RdbFileTest {
     }
 
     @Test
-    void refusesACutFile() throws IOException {
+    void refusesATruncatedFile() throws IOException {
         RdbFile.save(directory, "dump.rdb", HEADER, RdbWriteOptions.FILE, RandomDump.of(1, 5)::drain);
         Path file = directory.resolve("dump.rdb");
         byte[] bytes = Files.readAllBytes(file);

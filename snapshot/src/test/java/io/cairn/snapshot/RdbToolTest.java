@@ -47,7 +47,7 @@ class RdbToolTest {
     }
 
     @Test
-    void saysWhatItCannotRead() throws IOException {
+    void reportsUnreadableInput() throws IOException {
         Files.writeString(directory.resolve("a.rdb"), "nothing of the kind");
         assertEquals(2, run("digest", path("a.rdb")));
         assertTrue(

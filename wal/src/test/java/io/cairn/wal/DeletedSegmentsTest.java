@@ -84,7 +84,7 @@ class DeletedSegmentsTest {
     }
 
     @Test
-    void beginsBehindTheOldestIfItIsMissing() throws IOException {
+    void startsAfterAMissingOldestSegment() throws IOException {
         for (boolean closed : new boolean[] {false, true}) {
             for (String suffix : List.of("", ".log", ".side")) {
                 DeletedSegmentsTest fresh = new DeletedSegmentsTest();
@@ -97,7 +97,7 @@ class DeletedSegmentsTest {
     }
 
     @Test
-    void goesOnWithNothingButTheNewest() throws IOException {
+    void opensWithOnlyTheNewestSegment() throws IOException {
         for (boolean closed : new boolean[] {false, true}) {
             DeletedSegmentsTest fresh = new DeletedSegmentsTest();
             fresh.fill(closed);
@@ -108,7 +108,7 @@ class DeletedSegmentsTest {
     }
 
     @Test
-    void needsNoneAtAllBehindACleanEnd() throws IOException {
+    void needsNoSegmentAfterACleanClose() throws IOException {
         fill(true);
         delete(".log", 1000, 1060, 1120, 1180);
         assertRefused(1189);
@@ -119,7 +119,7 @@ class DeletedSegmentsTest {
     }
 
     @Test
-    void refusesToGoOnWithoutTheNewest() throws IOException {
+    void refusesToOpenWithoutTheNewestSegment() throws IOException {
         for (boolean closed : new boolean[] {false, true}) {
             for (String suffix : List.of("", ".log", ".side")) {
                 DeletedSegmentsTest fresh = new DeletedSegmentsTest();
@@ -136,7 +136,7 @@ class DeletedSegmentsTest {
 
     /** What a power cut leaves of a segment that had just begun, and what a start leaves that dies while it makes it anew. */
     @Test
-    void makesTheNewestAnewIfItHadJustBegun() throws IOException {
+    void recreatesANewestSegmentThatHadJustBeenStarted() throws IOException {
         byte[] header = SideFormat.header(new SideFormat.Header(1180, 7, 0)).array();
         byte[] nothing = {};
         for (byte[][] files : new byte[][][] {
@@ -167,7 +167,7 @@ class DeletedSegmentsTest {
 
     /** After a power cut an earlier version may have left what a deletion leaves, so its owner decides. */
     @Test
-    void goesOnWithoutTheNewestIfAnEmptyFileIsPutThere() throws IOException {
+    void opensIfAnEmptyFileReplacesTheNewestSegment() throws IOException {
         for (String suffix : List.of("", ".log", ".side")) {
             DeletedSegmentsTest fresh = new DeletedSegmentsTest();
             fresh.fill(false);
@@ -193,7 +193,7 @@ class DeletedSegmentsTest {
     }
 
     @Test
-    void whoReadsWhatIsDeletedIsToldAndOthersGoOn() throws IOException {
+    void readerOfADeletedSegmentFailsAndOthersContinue() throws IOException {
         try (Wal wal = open(1000)) {
             append(wal, RECORDS.toArray(String[]::new));
             wal.sync();
@@ -215,7 +215,7 @@ class DeletedSegmentsTest {
     }
 
     @Test
-    void retentionPassesOverWhatIsGone() throws IOException {
+    void retentionSkipsMissingSegments() throws IOException {
         fill(true);
         try (Wal wal = open(1000)) {
             delete(".log", 1000);

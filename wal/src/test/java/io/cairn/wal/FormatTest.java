@@ -60,7 +60,7 @@ class FormatTest {
 
     /** Versions before could write so while a sync was under way. */
     @Test
-    void whatLiesBeforeTheStartNeedNoProof() throws IOException {
+    void durableOffsetBeforeTheStartIsRaisedToTheStart() throws IOException {
         LogState state = parse("43524e49 02 01 01 00 00000000000007d0 00000000000003e8 03 6e6577 04 626f6f74 00000000");
         assertEquals(2000, state.start());
         assertEquals(2000, state.durable());

@@ -27,7 +27,7 @@ class GroupSyncTest {
     }
 
     @Test
-    void everysecSyncsOnceASecondWhileThereIsSomethingToSync() throws IOException {
+    void everysecSyncsOncePerSecondWhileDataIsUnsynced() throws IOException {
         try (Wal wal = open(directory, "boot", SyncPolicy.EVERYSEC);
                 GroupSync sync = new GroupSync(wal, nanos::get)) {
             pass(5000);
@@ -45,7 +45,7 @@ class GroupSyncTest {
     }
 
     @Test
-    void alwaysSyncsAtOnceAndTellsThoseWhoWait() throws IOException {
+    void alwaysSyncsImmediatelyAndNotifiesWaiters() throws IOException {
         List<Long> told = new ArrayList<>();
         try (Wal wal = open(directory, "boot", SyncPolicy.ALWAYS);
                 GroupSync sync = new GroupSync(wal, nanos::get)) {
@@ -79,7 +79,7 @@ class GroupSyncTest {
     }
 
     @Test
-    void whatIsRequestedBeyondTheEndIsNotSyncedForEver() throws IOException {
+    void requestBeyondTheEndDoesNotSyncForever() throws IOException {
         try (Wal wal = open(directory, "boot", SyncPolicy.NO);
                 GroupSync sync = new GroupSync(wal, nanos::get)) {
             append(wal, "a");
@@ -90,7 +90,7 @@ class GroupSyncTest {
     }
 
     @Test
-    void policyIsFollowedFromItsChangeOn() throws IOException {
+    void policyChangeTakesEffectImmediately() throws IOException {
         try (Wal wal = open(directory, "boot", SyncPolicy.NO);
                 GroupSync sync = new GroupSync(wal, nanos::get)) {
             append(wal, "one");
@@ -105,7 +105,7 @@ class GroupSyncTest {
     }
 
     @Test
-    void isBehindWhileManyFullSegmentsAreNotSynced() throws IOException {
+    void reportsBackPressureWhileManyFullSegmentsAreUnsynced() throws IOException {
         try (Wal wal = open(directory, "boot", SyncPolicy.NO);
                 GroupSync sync = new GroupSync(wal, nanos::get)) {
             for (int i = 0; i < 4; i++) {
@@ -123,7 +123,7 @@ class GroupSyncTest {
     }
 
     @Test
-    void threadSyncsOnRequestAndEndsWhenClosed() throws Exception {
+    void threadSyncsOnRequestAndExitsWhenClosed() throws Exception {
         try (Wal wal = open(directory, "boot", SyncPolicy.ALWAYS);
                 GroupSync sync = new GroupSync(wal, System::nanoTime)) {
             sync.start();
@@ -148,7 +148,7 @@ class GroupSyncTest {
 
     /** If writers waited for the second after which a log is synced in any case, this would take longer than a test may. */
     @Test
-    void threadSyncsAtOnceWhatWritersWaitFor() throws Exception {
+    void threadSyncsImmediatelyForWaitingWriters() throws Exception {
         try (Wal wal = open(directory, "boot", SyncPolicy.EVERYSEC);
                 GroupSync sync = new GroupSync(wal, System::nanoTime)) {
             sync.start();
@@ -162,7 +162,7 @@ class GroupSyncTest {
     }
 
     @Test
-    void threadEndsWhenTheLogFails() throws Exception {
+    void threadExitsWhenTheWalFails() throws Exception {
         try (Wal wal = open(directory, "boot", SyncPolicy.ALWAYS);
                 GroupSync sync = new GroupSync(wal, System::nanoTime)) {
             CountDownLatch failed = new CountDownLatch(1);
@@ -181,7 +181,7 @@ class GroupSyncTest {
     }
 
     @Test
-    void whatIsAppendedDuringASyncIsNotDurableAfterIt() throws IOException {
+    void appendDuringASyncIsNotDurableAfterIt() throws IOException {
         Wal wal = open(directory, "boot");
         append(wal, "before");
         boolean[] appended = new boolean[1];
@@ -200,7 +200,7 @@ class GroupSyncTest {
     }
 
     @Test
-    void callersThatComeDuringASyncShareTheNext() throws Exception {
+    void callersThatArriveDuringASyncShareTheNext() throws Exception {
         CountDownLatch inSync = new CountDownLatch(1);
         CountDownLatch answerAndResume = new CountDownLatch(1);
         try (Wal wal = open(directory, "boot", SyncPolicy.ALWAYS)) {

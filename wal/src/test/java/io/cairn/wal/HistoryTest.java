@@ -18,7 +18,7 @@ class HistoryTest {
     private final SimulatedDirectory directory = new SimulatedDirectory(1);
 
     @Test
-    void deathKeepsTheIdWhateverIsLost() throws IOException {
+    void crashKeepsTheIdEvenIfTheTailIsLost() throws IOException {
         for (String nextBoot : List.of("boot", "next boot")) {
             SimulatedDirectory fresh = new SimulatedDirectory(1);
             Wal wal = open(fresh, "boot", SyncPolicy.EVERYSEC);
@@ -52,7 +52,7 @@ class HistoryTest {
     }
 
     @Test
-    void policyOfTheMomentCountsNotTheOneOfOpening() throws IOException {
+    void currentSyncPolicyOverridesTheOneAtOpen() throws IOException {
         Wal wal = open(directory, "boot", SyncPolicy.EVERYSEC);
         append(wal, "one");
         assertEquals(1000, wal.durable());
@@ -108,7 +108,7 @@ class HistoryTest {
     }
 
     @Test
-    void historyThatIsCutOffEndsItsFormerIdsToo() {
+    void truncatingAHistoryAlsoTruncatesItsFormerIds() {
         LogIdentity cut = LogIdentity.of("a").continuedAs("b", 20).continuedAs("c", 15);
         assertEquals(15, cut.endOf("a"));
         assertEquals(15, cut.endOf("b"));
@@ -116,7 +116,7 @@ class HistoryTest {
 
     /** What will come is the primary's; how far ids go that it does not know, nobody does. */
     @Test
-    void followerTakesThePrimarysWordForItsIds() {
+    void replicaAdoptsThePrimarysIds() {
         LogIdentity follower = LogIdentity.of("a").continuedAs("b", 20).continuedAs("own", 30);
         LogIdentity primary =
                 new LogIdentity("new", List.of(new LogIdentity.Former("c", 50), new LogIdentity.Former("b", 40)));
@@ -133,13 +133,13 @@ class HistoryTest {
 
     /** It was told that b goes up to 40 by a node that it does not follow any more. */
     @Test
-    void followerForgetsWhatAnotherPrimaryHasSaid() {
+    void replicaDiscardsTheIdsOfAPreviousPrimary() {
         LogIdentity told = new LogIdentity("a", List.of(new LogIdentity.Former("b", 40)));
         assertEquals(35, told.followedBy(LogIdentity.of("other"), 35).endOf("b"));
     }
 
     @Test
-    void idThatComesBackIsNoFormerOne() {
+    void reusedIdIsNoLongerAFormerId() {
         LogIdentity back = LogIdentity.of("a").continuedAs("b", 20).continuedAs("a", 20);
         assertEquals(List.of("a", "b"), back.idsAt(20));
         assertEquals(List.of("a"), back.idsAt(21));
@@ -159,7 +159,7 @@ class HistoryTest {
     }
 
     @Test
-    void identityIsTheOldOneOrTheNewOneWhereverTheChangeDies() throws IOException {
+    void crashDuringIdentityChangeLeavesTheOldOrTheNewOne() throws IOException {
         for (int step = 1; step < 20; step++) {
             SimulatedDirectory fresh = new SimulatedDirectory(step);
             Wal wal = open(fresh, "boot");
@@ -182,7 +182,7 @@ class HistoryTest {
     }
 
     @Test
-    void creationThatDiesIsBegunAgain() throws IOException {
+    void interruptedCreationIsRestarted() throws IOException {
         for (int seed = 0; seed < 40; seed++) {
             boolean died = true;
             for (int step = 1; died; step++) {
@@ -222,7 +222,7 @@ class HistoryTest {
     }
 
     @Test
-    void baseStreamDbHoldsUntilARecordSaysOtherwise() throws IOException {
+    void baseStreamDbAppliesUntilARecordChangesIt() throws IOException {
         try (Wal wal = Wal.open(directory, Logs.options(64, SyncPolicy.NO, "boot"), () -> 77, 500, 9, () -> Logs.ID)) {
             assertEquals(9, wal.streamDbAt(500));
             assertEquals(77, wal.millisAt(500));
@@ -233,7 +233,7 @@ class HistoryTest {
     }
 
     @Test
-    void identityRefusesWhatNoFileCouldHold() {
+    void identityRefusesInvalidIdsAndOffsets() {
         assertThrows(IllegalArgumentException.class, () -> LogIdentity.of(""));
         assertThrows(IllegalArgumentException.class, () -> LogIdentity.of("with space"));
         assertThrows(IllegalArgumentException.class, () -> LogIdentity.of("x".repeat(65)));

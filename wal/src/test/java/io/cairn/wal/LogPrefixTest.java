@@ -32,7 +32,7 @@ class LogPrefixTest {
     }
 
     @Test
-    void endsWithinARecordAndGoesOnFromThere() throws IOException {
+    void endsWithinARecordAndAcceptsAppends() throws IOException {
         Wal wal = open(directory, "boot");
         append(wal, LONG, "first", "second", LONG);
         Wal copy = copy(wal, 1068, 3);
@@ -62,7 +62,7 @@ class LogPrefixTest {
     }
 
     @Test
-    void sharesFilesOfWholeSegmentsWithoutChangingThem() throws IOException {
+    void sharesFilesOfCompleteSegmentsWithoutChangingThem() throws IOException {
         Wal wal = open(directory, "boot");
         append(wal, LONG, LONG, "end");
         wal.sync();
@@ -79,7 +79,7 @@ class LogPrefixTest {
     }
 
     @Test
-    void identityIsCutOffToo() {
+    void identityIsTruncatedToo() {
         LogIdentity identity = LogIdentity.of("one").continuedAs("two", 500).continuedAs("three", 900);
         assertEquals(
                 new LogIdentity(

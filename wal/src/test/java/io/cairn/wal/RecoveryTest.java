@@ -153,7 +153,7 @@ class RecoveryTest {
     }
 
     @Test
-    void refusesWholeSlotOfJunkUnlessPowerWasLost() throws IOException {
+    void refusesCompleteSlotOfJunkUnlessPowerWasLost() throws IOException {
         add(ACTIVE + ".side", 32);
         assertRefused("boot", ACTIVE + ".side");
         assertRecovers("next boot", RECORDS);
@@ -347,7 +347,7 @@ class RecoveryTest {
     }
 
     @Test
-    void mendsTornFooterOfSegmentWhoseRecordsAreGood() throws IOException {
+    void repairsTornFooterOfSegmentWithIntactRecords() throws IOException {
         for (int cut = 1; cut <= 32; cut++) {
             RecoveryTest fresh = new RecoveryTest();
             byte[] whole = fresh.directory.content(MIDDLE + ".side");
@@ -360,7 +360,7 @@ class RecoveryTest {
     }
 
     @Test
-    void refusesDamagedFooterUnlessPowerWasLost() throws IOException {
+    void refusesCorruptFooterUnlessPowerWasLost() throws IOException {
         directory.flipBit(MIDDLE + ".side", 96 * 8 + 77);
         assertRefused("boot", MIDDLE + ".side");
         assertRecovers("next boot", RECORDS);

@@ -29,13 +29,13 @@ class RetentionTest {
     }
 
     @Test
-    void keepsEverythingUnlessTold() throws IOException {
+    void keepsEverythingByDefault() throws IOException {
         wal.retain(1_000_000);
         assertEquals(1000, wal.start());
     }
 
     @Test
-    void givesTheOldestToADiskThatLacksRoom() throws IOException {
+    void deletesTheOldestSegmentsWhenDiskSpaceIsLow() throws IOException {
         wal.retain(0, 100);
         assertEquals(1120, wal.start());
         Pin pin = wal.pin(1200);
@@ -56,7 +56,7 @@ class RetentionTest {
     }
 
     @Test
-    void dropsWhatIsOlderThanTheAgeAskedFor() throws IOException {
+    void dropsSegmentsOlderThanTheMaximumAge() throws IOException {
         wal.retention(0, 5000);
         wal.retain(9000);
         assertEquals(1180, wal.start());
@@ -64,7 +64,7 @@ class RetentionTest {
     }
 
     @Test
-    void oldestOfTheTwoLimitsIsNotNeeded() throws IOException {
+    void eitherSizeOrAgeLimitAllowsDeletion() throws IOException {
         wal.retention(400, 5000);
         wal.retain(9000);
         assertEquals(1180, wal.start());
@@ -92,7 +92,7 @@ class RetentionTest {
 
     /** Segments are sealed one after the other, before the sync that proves them all has returned. */
     @Test
-    void neverStartsBehindWhatIsProvenDurable() throws IOException {
+    void startNeverPassesTheProvenDurableOffset() throws IOException {
         append(wal, "s".repeat(60), "t".repeat(60));
         wal.floor(wal.end());
         wal.retention(1, 1);
@@ -110,7 +110,7 @@ class RetentionTest {
     }
 
     @Test
-    void floorCannotPassTheEndNorGoBack() throws IOException {
+    void floorCannotPassTheEndOrDecrease() throws IOException {
         wal.floor(5000);
         assertEquals(1600, wal.floor());
         wal.floor(1);
@@ -136,7 +136,7 @@ class RetentionTest {
     }
 
     @Test
-    void freshLogKeepsAllUntilTheFloorIsTold() throws IOException {
+    void reopenedWalKeepsEverythingUntilTheFloorIsSet() throws IOException {
         wal.close();
         directory.kill();
         wal = open(directory, "boot");

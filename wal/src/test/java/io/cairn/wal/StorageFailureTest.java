@@ -39,7 +39,7 @@ class StorageFailureTest {
     }
 
     @Test
-    void fullDiskLeavesNothingOfTheRecordWhereverItStrikes() throws IOException {
+    void fullDiskAtAnyPointLeavesNoPartialRecord() throws IOException {
         // 40 bytes of record and 32 of entry: room for less than both, at each length; then a roll that finds no room
         // either
         for (int room = 0; room < 72; room++) {
@@ -68,7 +68,7 @@ class StorageFailureTest {
 
     /** Want of memory, say: it strikes at each write of a record, which is appended whole or in parts. */
     @Test
-    void errorLeavesNothingOfTheRecordWhereverItStrikes() throws IOException {
+    void errorAtAnyPointLeavesNoPartialRecord() throws IOException {
         Wal wal = open(directory, "boot");
         append(wal, "before");
         List<String> files = Logs.files(directory);
@@ -297,7 +297,7 @@ class StorageFailureTest {
     }
 
     @Test
-    void fullDiskPutsSealingOffAndKeepsTheLogDurable() throws IOException {
+    void fullDiskDefersSealingAndKeepsTheWalDurable() throws IOException {
         Wal wal = open(directory, "boot");
         append(wal, "a".repeat(60), "b".repeat(60));
         directory.capacity(used() + 31);
@@ -324,7 +324,7 @@ class StorageFailureTest {
     }
 
     @Test
-    void retentionThatFailsGoesOnLater() throws IOException {
+    void failedRetentionIsRetried() throws IOException {
         Wal wal = open(directory, "boot");
         for (int i = 0; i < 10; i++) {
             append(wal, "r".repeat(60));

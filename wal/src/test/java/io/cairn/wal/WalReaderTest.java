@@ -103,7 +103,7 @@ class WalReaderTest {
     }
 
     @Test
-    void readerLeftBehindByRetentionSaysSo() throws IOException {
+    void readerOvertakenByRetentionFails() throws IOException {
         try (Wal wal = open(directory, "boot")) {
             WalReader behind = wal.reader(1000);
             append(wal, "a".repeat(60), "b".repeat(60), "c".repeat(60), "d");
@@ -129,7 +129,7 @@ class WalReaderTest {
     }
 
     @Test
-    void noReaderGetsARecordThatWasDamagedBeforeTheLogWasOpened() throws IOException {
+    void noReaderGetsARecordThatWasCorruptBeforeTheWalWasOpened() throws IOException {
         restarted();
         directory.kill();
         directory.flipBit("00000000000000001060.log", 300);
@@ -154,7 +154,7 @@ class WalReaderTest {
     }
 
     @Test
-    void whatWasLoggedBeforeIsCheckedOnceAndASegmentAhead() throws IOException {
+    void existingSegmentsAreVerifiedOnceAndOneSegmentAhead() throws IOException {
         try (Wal wal = restarted();
                 WalReader reader = wal.reader(1000)) {
             assertNull(reader.next(60));
@@ -266,7 +266,7 @@ class WalReaderTest {
     }
 
     @Test
-    void lookupsBesideTheAppenderFindWholeRecords(@TempDir Path path) throws Exception {
+    void lookupsDuringAppendsFindCompleteRecords(@TempDir Path path) throws Exception {
         WalOptions options = new WalOptions(4096, 0, 0, SyncPolicy.NO, () -> "boot");
         ExecutorService threads = Executors.newFixedThreadPool(1);
         try (Wal wal = Wal.open(FsDirectory.open(path), options, () -> 0, 0, () -> Logs.ID)) {

@@ -366,7 +366,7 @@ class ArchitectureTest {
             new ClassFileImporter().withImportOption(ArchitectureTest::isMain).importPackages("io.cairn");
 
     @TestFactory
-    Stream<DynamicTest> moduleUsesOnlyWhatItMay() {
+    Stream<DynamicTest> modulesUseOnlyAllowedDependencies() {
         return Arrays.stream(Module.values())
                 .map(module -> DynamicTest.dynamicTest(
                         module.name(),
@@ -380,7 +380,7 @@ class ArchitectureTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> packageUsesOnlyWhatItMay() {
+    Stream<DynamicTest> packagesUseOnlyAllowedDependencies() {
         return ARROWS.stream()
                 .map(arrow -> DynamicTest.dynamicTest(arrow.from(), () -> {
                     String module = "io.cairn." + arrow.from().split("\\.")[0] + "..";
@@ -414,7 +414,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void classesOfAPackageFormNoNewCircles() {
+    void classesOfAPackageFormNoNewCycles() {
         List<Circles.Circle> found = Circles.of(CLASSES);
         List<Circles.Circle> known = CIRCLES.stream().map(Together::circle).toList();
         assertEquals(
@@ -487,7 +487,7 @@ class ArchitectureTest {
 
     /** A table that no longer matches the code would pass anything; so would an importer that found nothing. */
     @Test
-    void tablesNameWhatExists() {
+    void ruleTablesNameOnlyExistingPackages() {
         Set<String> packages =
                 CLASSES.stream().map(JavaClass::getPackageName).collect(Collectors.toCollection(TreeSet::new));
         for (Module module : Module.values()) {

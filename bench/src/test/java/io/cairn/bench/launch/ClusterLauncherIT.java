@@ -111,7 +111,7 @@ class ClusterLauncherIT {
     }
 
     @Test
-    void refusesWhatItDoesNotUnderstand() throws Exception {
+    void refusesInvalidArguments() throws Exception {
         assertRefused("unknown argument", "begin");
         assertRefused("--port needs a value", "--port");
         assertRefused("--port must be a number", "--port", "none");

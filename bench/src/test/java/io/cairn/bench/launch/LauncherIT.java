@@ -38,7 +38,7 @@ class LauncherIT {
     Path dir;
 
     @Test
-    void startsThroughSymbolicLinkFromAnyFolder() throws Exception {
+    void startsThroughSymbolicLinkFromAnyDirectory() throws Exception {
         Path link = Files.createSymbolicLink(dir.resolve("cairn"), ROOT.resolve("bin/cairn-server"));
         Path other = Files.createDirectory(dir.resolve("other folder"));
         Result result = run(other, Map.of(), link.toString(), "--version");
@@ -69,7 +69,7 @@ class LauncherIT {
     }
 
     @Test
-    void takesTheVariablesOfTheJvmIntoAccount() throws Exception {
+    void honoursJvmEnvironmentVariables() throws Exception {
         Result started = server(Map.of("JAVA_TOOL_OPTIONS", "-XX:+UseG1GC"), "--version");
         assertEquals(0, started.status(), started.toString());
         Result refused = server(
@@ -98,7 +98,7 @@ class LauncherIT {
     }
 
     @Test
-    void loadsAFileIntoTheFolderThatIsNamed() throws Exception {
+    void loadsAFileIntoTheGivenDirectory() throws Exception {
         Files.writeString(dir.resolve("commands"), "SET trail north");
         String tool = ROOT.resolve("bin/cairn-load").toString();
         Result loaded = run(dir, Map.of("CAIRN_NO_BUILD", "1"), tool, "--dir", "data", "commands");
@@ -129,7 +129,7 @@ class LauncherIT {
     }
 
     @Test
-    void saysWhatIsMissingWithoutJava() throws Exception {
+    void reportsMissingJava() throws Exception {
         Result result = server(Map.of("CAIRN_JAVA_HOME", dir.toString()), "--version");
         assertEquals(1, result.status());
         assertTrue(result.errors().contains("no Java >= 17 found"), result.errors());
@@ -137,7 +137,7 @@ class LauncherIT {
 
     /** Sources that are updated beside a running server are built by the next start, of another server or a tool. */
     @Test
-    void aBuildLeavesRunningServersTheirJar() throws Exception {
+    void buildDoesNotOverwriteTheJarOfRunningServers() throws Exception {
         Path bin = Files.createDirectories(dir.resolve("bin"));
         Path target = Files.createDirectories(dir.resolve("server/target"));
         for (String name : List.of("cairn-server", ".launch", ".build")) {
@@ -212,7 +212,7 @@ class LauncherIT {
     }
 
     @Test
-    void keepsWhatItAcknowledgedInCallersFolderWhenKilled() throws Exception {
+    void keepsAcknowledgedWritesInWorkingDirectoryAfterKill() throws Exception {
         int port = FreePort.find();
         Files.createDirectory(dir.resolve("data"));
         Process first = start(port);
@@ -237,7 +237,7 @@ class LauncherIT {
 
     /** Whoever lists processes sees their arguments. */
     @Test
-    void othersSeeNeitherPasswordsNorFiles() throws Exception {
+    void hidesPasswordsAndFilesFromOtherUsers() throws Exception {
         int port = FreePort.find();
         Path data = Files.createDirectory(dir.resolve("data"));
         Files.writeString(dir.resolve("more.conf"), "requirepass --s3cret\n"); // which comes last, and counts
@@ -262,7 +262,7 @@ class LauncherIT {
 
     /** A backup has what the server has. The Java here says what it was started with. */
     @Test
-    void othersSeeNeitherPasswordsNorFilesOfBackups() throws Exception {
+    void hidesBackupPasswordsAndFilesFromOtherUsers() throws Exception {
         Path java = Files.createDirectories(dir.resolve("java/bin")).resolve("java");
         Files.writeString(java, """
                 #!/bin/sh

@@ -185,7 +185,7 @@ class PackagedJarIT {
     /** Libraries have files of the same names. */
     @ParameterizedTest
     @ValueSource(strings = {"LICENSE", "NOTICE"})
-    void containsCairnsOwn(String name) throws IOException {
+    void containsCairnsOwnLicenceAndNotice(String name) throws IOException {
         assertEquals(Files.readString(Shell.ROOT.resolve(name)), entry("META-INF/" + name));
     }
 

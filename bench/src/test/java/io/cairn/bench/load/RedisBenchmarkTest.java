@@ -35,7 +35,7 @@ class RedisBenchmarkTest {
     }
 
     @Test
-    void saysWhatWasPrintedInstead() {
+    void reportsUnexpectedOutput() {
         IOException failure = assertThrows(
                 IOException.class,
                 () -> RedisBenchmark.read(new StringReader("Could not connect to Redis\n"), rate -> {}));

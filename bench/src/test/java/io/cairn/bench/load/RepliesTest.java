@@ -12,7 +12,7 @@ class RepliesTest {
     private static final String SIX = "+OK\r\n$5\r\na\r\nb\n\r\n$-1\r\n*3\r\n$1\r\nx\r\n$-1\r\n:3\r\n*0\r\n-ERR no\r\n";
 
     @Test
-    void countsRepliesWhereverTheyAreCut() {
+    void countsRepliesSplitAtAnyByte() {
         byte[] bytes = SIX.getBytes(StandardCharsets.US_ASCII);
         for (int cut = 0; cut <= bytes.length; cut++) {
             Replies replies = new Replies();

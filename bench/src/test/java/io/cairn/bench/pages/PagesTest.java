@@ -19,7 +19,7 @@ class PagesTest {
     Path directory;
 
     @Test
-    void repositoryHasWhatTheDeclarationsSay() throws IOException {
+    void generatedPagesAreUpToDate() throws IOException {
         for (Map.Entry<String, String> page : Pages.all().entrySet()) {
             assertEquals(
                     page.getValue(),
@@ -29,7 +29,7 @@ class PagesTest {
     }
 
     @Test
-    void everyDefaultOfTheFileIsTheDefault() throws IOException {
+    void sampleConfigurationShowsTheActualDefaults() throws IOException {
         Path file = Files.writeString(
                 directory.resolve("all.conf"),
                 Files.readString(Scratch.root().resolve("conf/cairn.conf")).replaceAll("(?m)^# (?=[a-z])", ""));

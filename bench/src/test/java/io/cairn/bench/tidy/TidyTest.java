@@ -23,7 +23,7 @@ class TidyTest {
     private static final List<Source> SOURCES = Source.all(ROOT);
 
     @TestFactory
-    Stream<DynamicTest> everySourceKeepsTheRule() {
+    Stream<DynamicTest> everySourceFollowsTheRule() {
         return Arrays.stream(Rule.values())
                 .map(rule -> DynamicTest.dynamicTest(rule.name(), () -> {
                     List<String> breaches = SOURCES.stream()

@@ -101,7 +101,7 @@ class ImageTest {
     }
 
     @Test
-    void rowsAreThereAfterAnyNumberOfNewIds() throws IOException {
+    void rowsSurviveAnyNumberOfIdChanges() throws IOException {
         try (Engine engine = open()) {
             fill(engine);
             write(engine, "precious", "1");
@@ -118,7 +118,7 @@ class ImageTest {
     }
 
     @Test
-    void rowsThatTheLogDoesNotReachAnyMoreAreContinuedUnderANewId() throws IOException {
+    void imageAheadOfTheWalContinuesUnderANewId() throws IOException {
         Path wal = data().resolve("gen-000001").resolve("wal");
         Path before = directory.resolve("before");
         String id;
@@ -150,7 +150,7 @@ class ImageTest {
     }
 
     @Test
-    void promotionWhereTheLogCannotBeRunOnKeepsWhatWasApplied() throws IOException {
+    void promotionKeepsAppliedWritesIfTheWalCannotBeReplayed() throws IOException {
         try (Engine engine = open()) {
             fill(engine);
             engine.follow();
@@ -171,7 +171,7 @@ class ImageTest {
     }
 
     @Test
-    void damagedImageIsRefusedByName() throws IOException {
+    void corruptImageIsRefusedByName() throws IOException {
         try (Engine engine = open()) {
             fill(engine);
         }
@@ -219,7 +219,7 @@ class ImageTest {
 
     /** Earlier versions had the rows in the dump file alone. */
     @Test
-    void logWithoutImageGoesOnFromADumpOfItsHistory() throws IOException {
+    void walWithoutImageIsReplayedOnADumpOfTheSameHistory() throws IOException {
         LogIdentity identity;
         long offset;
         try (Engine engine = open()) {
@@ -244,7 +244,7 @@ class ImageTest {
 
     /** What a replica received stands at the position of its primary, which may be 0 in spite of all the data. */
     @Test
-    void logFromTheBeginningDoesNotReplaceTheImage() throws IOException {
+    void walFromOffsetZeroDoesNotReplaceAMissingImage() throws IOException {
         try (Engine engine = open()) {
             engine.follow();
             try (Staging staging = engine.stage("a".repeat(40), 0)) {
@@ -268,7 +268,7 @@ class ImageTest {
     }
 
     @Test
-    void replicaWithoutImageTakesEverythingFromItsPrimaryAnew() throws IOException {
+    void replicaWithoutImageStartsEmptyForAFullResync() throws IOException {
         try (Engine engine = open()) {
             fill(engine);
             engine.follow();

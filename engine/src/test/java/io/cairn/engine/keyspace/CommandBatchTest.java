@@ -87,7 +87,7 @@ class CommandBatchTest {
     }
 
     @Test
-    void goesOnByTheClockThatItIsGiven() {
+    void expiresKeysByTheTimeOfTheBatch() {
         set(0, "k", row("v", NOW + 5));
         assertNotNull(batch.read(0, bytes("k")));
         batch.begin(NOW + 5);
@@ -96,7 +96,7 @@ class CommandBatchTest {
     }
 
     @Test
-    void refusesMoreChangesAtOnceThanTheHeapHasRoomFor() {
+    void refusesChangesThatExceedTheHeapBudget() {
         context.maxHeapBytes(8 << 20);
         int most = (8 << 20) / 100;
         for (int step = 0; step < 3; step++) {
@@ -129,7 +129,7 @@ class CommandBatchTest {
     }
 
     @Test
-    void flushThatIsNotCommittedNeverHappened() {
+    void uncommittedFlushHasNoEffect() {
         set(0, "k", row("v", MetaRow.NO_EXPIRY));
         batch.commit();
         assertThrows(
@@ -149,7 +149,7 @@ class CommandBatchTest {
     }
 
     @Test
-    void rollbackTakesBackWhatWasDoneToWholeDatabases() {
+    void rollbackUndoesWholeDatabaseOperations() {
         set(0, "k", row("v", MetaRow.NO_EXPIRY));
         set(1, "other", row("v", MetaRow.NO_EXPIRY));
         batch.commit();
@@ -177,7 +177,7 @@ class CommandBatchTest {
     }
 
     @Test
-    void keepsARowOnlyWhileNobodyElseCanChangeIt() {
+    void cachedRowFollowsRollbacksAndIsDroppedAtCommit() {
         byte[] element = bytes("version1element");
         batch.begin(NOW);
         batch.rows().put(Family.ROWS, element, bytes("one"));
@@ -212,7 +212,7 @@ class CommandBatchTest {
     }
 
     @Test
-    void countsKeysAndExpiriesFromWhatKeysWereAndAre() {
+    void countsKeysAndExpiriesFromTheNetChange() {
         set(0, "a", row("v", MetaRow.NO_EXPIRY));
         set(0, "b", row("v", NOW + 5));
         set(1, "c", row("v", NOW + 7));
@@ -307,7 +307,7 @@ class CommandBatchTest {
     }
 
     @Test
-    void takesBackAUnitThatCouldNotBeLogged() {
+    void rollsBackAUnitThatCouldNotBeLogged() {
         set(0, "a", row("1", MetaRow.NO_EXPIRY));
         String before = log();
         CommandBatch.Mark mark = batch.mark();
@@ -324,7 +324,7 @@ class CommandBatchTest {
     }
 
     @Test
-    void deletesAnExpiredKeyThatACommandReadsWhichWrites() {
+    void deletesAnExpiredKeyThatAWriteCommandReads() {
         set(0, "a", row("v", NOW - 1));
         set(0, "b", row("v", NOW - 1));
         batch.commit();
@@ -407,7 +407,7 @@ class CommandBatchTest {
     }
 
     @Test
-    void tellsWatchersOfKeysThatWereModified() {
+    void notifiesWatchersOfModifiedKeys() {
         AtomicInteger told = new AtomicInteger();
         Watches.Watcher watcher = told::incrementAndGet;
         context.watches().add(0, bytes("a"), watcher);
@@ -426,7 +426,7 @@ class CommandBatchTest {
     }
 
     @Test
-    void tellsListenersOfRowsBeforeTheStripeIsFree() {
+    void notifiesRowListenersBeforeReleasingTheStripe() {
         List<String> told = new ArrayList<>();
         CommandBatch other = new CommandBatch(context, true);
         other.begin(NOW);
@@ -450,7 +450,7 @@ class CommandBatchTest {
 
     /** Else a transaction that is begun again, because a value was not in memory, would be failed by itself. */
     @Test
-    void doesNotTellWatchersOfWhatWasTakenBack() {
+    void doesNotNotifyWatchersOfRolledBackWrites() {
         set(0, "a", row("v", MetaRow.NO_EXPIRY));
         batch.commit();
         AtomicInteger told = new AtomicInteger();
@@ -510,7 +510,7 @@ class CommandBatchTest {
     }
 
     @Test
-    void whateverFailsBehindTheAppendStopsWrites() {
+    void anyFailureAfterTheWalAppendStopsWrites() {
         RowStore failing = (RowStore) Proxy.newProxyInstance(
                 RowStore.class.getClassLoader(), new Class<?>[] {RowStore.class}, (proxy, method, args) -> {
                     if (method.getName().equals("write")) {

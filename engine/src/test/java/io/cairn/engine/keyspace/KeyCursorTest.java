@@ -144,7 +144,7 @@ class KeyCursorTest {
     }
 
     @Test
-    void showsWhatTheTurnMakesOfKeys() {
+    void showsUncommittedChangesOfTheBatch() {
         put(0, "a", true);
         put(0, "c", true);
         put(1, "other", true);

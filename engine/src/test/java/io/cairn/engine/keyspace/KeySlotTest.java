@@ -18,7 +18,7 @@ class KeySlotTest {
     }
 
     @Test
-    void isThatOfTheFirstTagIfThereIsOne() {
+    void hashesTheFirstTagIfPresent() {
         assertEquals(slot("user1000"), slot("{user1000}.following"));
         assertEquals(slot("{bar"), slot("foo{{bar}}zap"));
         assertEquals(slot("bar"), slot("foo{bar}{zap}"));
@@ -26,7 +26,7 @@ class KeySlotTest {
     }
 
     @Test
-    void isThatOfTheWholeKeyIfTheFirstTagIsEmptyOrOpen() {
+    void hashesTheWholeKeyIfTheFirstTagIsEmptyOrUnclosed() {
         assertEquals(8363, slot("foo{}{bar}"));
         assertEquals(slot("x{y"), slot("x{y"));
         assertEquals(10595, slot("{}x"));

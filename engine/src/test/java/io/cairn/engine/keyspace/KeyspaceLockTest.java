@@ -29,7 +29,7 @@ final class KeyspaceLockTest {
     }
 
     @Test
-    void whoIsAloneIsAlone() throws Exception {
+    void exclusiveLockExcludesAllOtherThreads() throws Exception {
         AtomicInteger inside = new AtomicInteger();
         int[] changes = new int[1]; // guarded by being alone
         List<FutureTask<Void>> tasks = new ArrayList<>();
@@ -61,7 +61,7 @@ final class KeyspaceLockTest {
     }
 
     @Test
-    void whatLastsIsToldAndHoldsUpNobody() throws Exception {
+    void longRunningBatchIsReportedAndDoesNotBlockSharedLocks() throws Exception {
         int lasting = keyspaceLock.newOwner();
         int other = keyspaceLock.newOwner();
         keyspaceLock.enter(lasting);
@@ -87,7 +87,7 @@ final class KeyspaceLockTest {
     }
 
     @Test
-    void aLaterTurnOfTheSameOwnerIsAnother() {
+    void laterBatchOfTheSameOwnerIsDistinct() {
         int owner = keyspaceLock.newOwner();
         keyspaceLock.enter(owner);
         BlockingBatch blockingBatch = keyspaceLock.blockingBatch(owner);
@@ -100,7 +100,7 @@ final class KeyspaceLockTest {
     }
 
     @Test
-    void whoAwaitsBatchesAwaitsThoseThatWereInside() throws Exception {
+    void awaitInsideWaitsForBatchesInProgress() throws Exception {
         int lasting = keyspaceLock.newOwner();
         int other = keyspaceLock.newOwner();
         assertTrue(keyspaceLock.awaitInside(0));
@@ -115,7 +115,7 @@ final class KeyspaceLockTest {
     }
 
     @Test
-    void whoWaitedEntersBeforeSomebodyIsAloneAgain() throws Exception {
+    void sharedWaiterEntersBeforeTheNextExclusiveLock() throws Exception {
         int owner = keyspaceLock.newOwner();
         CountDownLatch alone = new CountDownLatch(1);
         AtomicInteger entered = new AtomicInteger();
@@ -139,7 +139,7 @@ final class KeyspaceLockTest {
     }
 
     @Test
-    void theOneWhoIsAloneMayEnterAndBeAloneTwice() {
+    void exclusiveLockIsReentrantAndAllowsSharedEntry() {
         int owner = keyspaceLock.newOwner();
         keyspaceLock.lockExclusively();
         keyspaceLock.lockExclusively();

@@ -47,7 +47,7 @@ class LogBufferTest {
     }
 
     @Test
-    void holdsWhatWasAppendedAndNotTakenBack() {
+    void holdsAppendedCommandsExceptRolledBackOnes() {
         Random random = new Random(5);
         ByteArrayOutputStream expected = new ByteArrayOutputStream();
         for (int round = 0; round < 60; round++) {

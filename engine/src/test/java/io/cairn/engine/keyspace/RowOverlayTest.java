@@ -41,7 +41,7 @@ class RowOverlayTest {
 
     /** The batch of a thread may have nothing to do for long, and a heap may have room for few such commands. */
     @Test
-    void keepsNothingOfWhatWasTakenBack() throws InterruptedException {
+    void retainsNothingAfterRollback() throws InterruptedException {
         RowOverlay overlay = new RowOverlay(Family.ROWS);
         UndoLog undo = new UndoLog();
         WeakReference<byte[]> row = change(overlay, undo);

@@ -128,7 +128,7 @@ class CorruptionTest {
     }
 
     @Test
-    void collectsGarbageBehindCorruptRows() throws IOException {
+    void collectsGarbageBeyondCorruptRows() throws IOException {
         Path rows;
         Path metas;
         try (Engine engine = open()) {

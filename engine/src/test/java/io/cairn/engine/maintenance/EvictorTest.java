@@ -33,7 +33,7 @@ class EvictorTest {
 
     /** A lower limit counts at once, whether anybody writes or not. */
     @Test
-    void theJanitorEvictsWhereNobodyWrites() throws IOException {
+    void janitorEvictsWithoutClientWrites() throws IOException {
         EngineOptions options = EngineOptions.defaults(directory).inMemory(false);
         try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {
             CommandBatch batch = new CommandBatch(engine.context(), true);

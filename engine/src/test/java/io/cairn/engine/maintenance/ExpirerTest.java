@@ -42,7 +42,7 @@ class ExpirerTest {
     /** A janitor that comes to delete one key where ten are written: the keyspace must not grow without end. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void whoAddsKeysDeletesSomeWhenTheJanitorFallsBehind(boolean memory) throws IOException {
+    void writersExpireKeysWhenTheJanitorFallsBehind(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
             Expirer expirer = new Expirer(engine.context());
             CommandBatch batch = new CommandBatch(engine.context(), false);

@@ -176,7 +176,7 @@ class JanitorTest {
     }
 
     @Test
-    void roundsGoOnAfterAnError() throws Exception {
+    void roundsContinueAfterAnError() throws Exception {
         try (Engine engine = open(1)) {
             CountDownLatch begun = new CountDownLatch(3);
             Task rounds = new Task("test-rounds", () -> 1, engine.context(), () -> {
@@ -191,7 +191,7 @@ class JanitorTest {
     }
 
     @Test
-    void aRoundThatRestsBeginsWhenSomethingWasWritten() throws Exception {
+    void writeWakesAnIdleTask() throws Exception {
         try (Engine engine = open(1)) {
             Semaphore begun = new Semaphore(0);
             Task rounds = new Task("test-rounds", () -> TimeUnit.DAYS.toMillis(1), engine.context(), () -> {

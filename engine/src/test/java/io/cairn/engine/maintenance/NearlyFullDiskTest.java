@@ -66,7 +66,7 @@ class NearlyFullDiskTest {
     }
 
     @Test
-    void theLogGivesWayAsFarAsNobodyNeedsIt() throws IOException {
+    void lowDiskSpaceTrimsWalUpToTheOldestPin() throws IOException {
         try (Engine engine = open()) {
             Wal wal = Objects.requireNonNull(engine.wal());
             CommandBatch batch = new CommandBatch(engine.context(), true);
@@ -90,7 +90,7 @@ class NearlyFullDiskTest {
     }
 
     @Test
-    void keysExpireAndWritesComeBackByThemselves() throws IOException {
+    void keysExpireAndWritesResumeAutomatically() throws IOException {
         try (Engine engine = open()) {
             CommandBatch batch = new CommandBatch(engine.context(), true);
             run(batch, "SET", "key", "v", "PXAT", "1000100");
@@ -127,7 +127,7 @@ class NearlyFullDiskTest {
     }
 
     @Test
-    void tellsWhatIsLeftNowAndWhenWritesComeBack() throws IOException {
+    void errorReportsCurrentAndRequiredFreeSpace() throws IOException {
         AtomicLong usable = new AtomicLong(30L << 20);
         try (Engine engine = open()) {
             FreeSpace space = new FreeSpace(engine.context(), engine.options(), usable::get);
@@ -146,7 +146,7 @@ class NearlyFullDiskTest {
 
     /** Or a quota that old log has filled would never have room for rows again. */
     @Test
-    void oldLogGoesAlsoWhileRowsCannotBeWritten() throws IOException {
+    void oldWalIsDeletedWhileTheRowStoreIsUnwritable() throws IOException {
         try (Engine engine = open()) {
             Wal wal = Objects.requireNonNull(engine.wal());
             CommandBatch batch = new CommandBatch(engine.context(), true);

@@ -156,7 +156,7 @@ class NewRowsTest {
     }
 
     @Test
-    void copiesMoreThanTheHeapHasRoomFor() {
+    void copiesMoreThanFitsInTheHeap() {
         Running running = new Running(directory.resolve("rows"));
         running.context.maxHeapBytes(2 << 20);
         for (int i = 0; i < KEYS; i++) {
@@ -173,7 +173,7 @@ class NewRowsTest {
 
     /** Rows that the last flush knows nothing of are garbage as any: the disk has their space back when they are collected. */
     @Test
-    void givesTheSpaceBackOfWhatACrashHasCutOff() throws IOException {
+    void reclaimsRowsOrphanedByACrash() throws IOException {
         Path current = directory.resolve("rows");
         Running running = new Running(current);
         byte[] key = key(0);
@@ -206,7 +206,7 @@ class NewRowsTest {
 
     /** As rows from the disk are that a server takes into memory. */
     @Test
-    void marksWhatIsLeftInMemoryToo() {
+    void marksOrphanedRowsAsGarbageInMemoryToo() {
         MemoryRowStore store = new MemoryRowStore();
         AppliedState state = AppliedState.empty(LogIdentity.of("f".repeat(40)), DATABASES, 0, -1);
         RowBatch rows = store.newBatch();

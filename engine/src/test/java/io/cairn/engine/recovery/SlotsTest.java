@@ -154,7 +154,7 @@ class SlotsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void countsAndWalksSlotBySlotAlsoAfterAStart(boolean memory) throws IOException {
+    void countsAndIteratesBySlotAlsoAfterARestart(boolean memory) throws IOException {
         List<String> expected = new ArrayList<>();
         try (Engine engine = open(memory, true)) {
             for (int i = 0; i < 300; i++) {
@@ -178,7 +178,7 @@ class SlotsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aDroppedSlotComesBackEmptyAlsoWhereTheLogIsRunAgain(boolean memory) throws IOException {
+    void droppedSlotStaysEmptyAfterWalReplay(boolean memory) throws IOException {
         int slot = KeySlot.of(bytes("{a}"));
         Path copy = directory.resolveSibling(directory.getFileName() + "-copy");
         try (Engine engine = open(memory, true)) {
@@ -213,7 +213,7 @@ class SlotsTest {
     /** Keys that a replica, or a node after a crash, has of a slot that is not its shard's yet. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void slotsOnTheirWayAreSeenOnceTheyAreThere(boolean memory) throws IOException {
+    void importingSlotsAreHiddenUntilTheImportCompletes(boolean memory) throws IOException {
         BitSet slot = new BitSet();
         slot.set(KeySlot.of(bytes("{a}")));
         try (Engine engine = open(memory, true)) {
@@ -280,7 +280,7 @@ class SlotsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void flushingLeavesNothingAndWhatIsSetBehindItStays(boolean memory) throws IOException {
+    void flushRemovesEarlierWritesAndKeepsLaterOnes(boolean memory) throws IOException {
         try (Engine engine = open(memory, true)) {
             run(0, "SET", "before", "v");
             batch.exclusively(1_000_000, () -> {
@@ -294,7 +294,7 @@ class SlotsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void keysOfDatabase0GoToTheirSlotsAndTheirCollectionsStay(boolean memory) throws IOException {
+    void conversionMovesKeysOfDatabase0ToSlotsAndKeepsCollections(boolean memory) throws IOException {
         byte[] large = bytes("large");
         try (Engine engine = open(memory, false)) {
             for (int i = 0; i < 5000; i++) {
@@ -344,7 +344,7 @@ class SlotsTest {
     /** The last writes come behind the step with which the slots count. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
-    void aConversionThatWasInterruptedIsDoneByTheNextStart(int write) throws IOException {
+    void interruptedConversionCompletesAtTheNextStart(int write) throws IOException {
         Path crashed = copies.resolve("crashed");
         try (Engine engine = open(false, false)) {
             for (int i = 0; i < 5000; i++) {
@@ -363,7 +363,7 @@ class SlotsTest {
     }
 
     @Test
-    void keysOfOtherDatabasesAreRefusedAndStay() throws IOException {
+    void conversionRefusesKeysInOtherDatabasesAndKeepsThem() throws IOException {
         try (Engine engine = open(false, false)) {
             run(3, "SET", "key", "v");
             assertEquals(1, engine.keyspace().state().keys(3));

@@ -26,7 +26,7 @@ class StartupCheckTest {
     }
 
     @Test
-    void findsWhatIsWholeAndMakesNothingThatIsMissing() throws IOException {
+    void findsCompleteGenerationAndCreatesNoMissingFiles() throws IOException {
         Path directory = temporary.resolve("data");
         assertNull(look());
         Engine.open(EngineOptions.defaults(directory), new SimpleCommands(), SnapshotSource.NONE)

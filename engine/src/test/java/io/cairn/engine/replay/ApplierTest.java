@@ -130,7 +130,7 @@ class ApplierTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void logsFirstAndAppliesPieceByPiece(boolean memory) throws IOException {
+    void logsFirstAndAppliesIncrementally(boolean memory) throws IOException {
         try (Engine engine = replica(memory)) {
             String first = command("SELECT", "2") + SET_A + command("MULTI") + command("SET", "b", "2") + SET_A;
             String units = first + command("EXEC") + command("SET", "c", "3");
@@ -190,7 +190,7 @@ class ApplierTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void timesFromNowOnCountFromWhenTheyWereLogged(boolean memory) throws IOException {
+    void relativeTtlsCountFromWhenTheyWereLogged(boolean memory) throws IOException {
         Path copy = directory.resolve("copy");
         try (Engine engine = replica(memory)) {
             for (int i = 0; i < 30; i++) {
@@ -219,7 +219,7 @@ class ApplierTest {
     }
 
     @Test
-    void leavesToTheApplierWhatWouldMakeAStartLong() throws IOException {
+    void defersLongReplayFromStartupToTheApplier() throws IOException {
         try (Engine engine = replica(false)) {
             for (int i = 0; i < 30; i++) {
                 intake(engine).append(bytes(command("SET", "k" + i, "v".repeat(200_000))), 0);
@@ -236,7 +236,7 @@ class ApplierTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void promotionAppliesWhatIsLogged(boolean memory) throws IOException {
+    void promotionAppliesTheRemainingWal(boolean memory) throws IOException {
         try (Engine engine = replica(memory)) {
             String id = engine.identity().id();
             String units = command("SELECT", "3") + SET_A + command("FLUSHALL") + command("SET", "b", "2");
@@ -257,7 +257,7 @@ class ApplierTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void followsAnotherHistoryWithALag(boolean memory) throws IOException {
+    void adoptsANewIdWhileTheApplierLags(boolean memory) throws IOException {
         try (Engine engine = replica(memory)) {
             intake(engine).append(bytes(SET_A), 0);
             long end = engine.offset();
@@ -272,7 +272,7 @@ class ApplierTest {
     }
 
     @Test
-    void waitsForADiskThatFailsAndGoesOnByItself() throws IOException {
+    void waitsForAFailingDiskAndResumesAutomatically() throws IOException {
         try (Engine engine = replica(false)) {
             intake(engine).append(bytes(SET_A), 0);
             observer = step -> {
@@ -289,7 +289,7 @@ class ApplierTest {
     }
 
     @Test
-    void stopsAtAnErrorAndGoesOnWhenTold() throws IOException {
+    void stopsAtAnErrorAndResumesOnRequest() throws IOException {
         try (Engine engine = replica(false)) {
             intake(engine).append(bytes(SET_A), 0);
             observer = step -> {
@@ -326,7 +326,7 @@ class ApplierTest {
     }
 
     @Test
-    void takesALargeUnitInParts() throws IOException {
+    void receivesALargeUnitInParts() throws IOException {
         try (Engine engine = replica(false)) {
             ReplicaLogWriter intake = intake(engine);
             String value = "x".repeat(3_000_000);
@@ -348,7 +348,7 @@ class ApplierTest {
 
     /** The log that has the first parts is gone: what follows must not stand in the next one without them. */
     @Test
-    void hasAUnitInPartsSentAgainWhenTheLogWasOpenedAnew() throws IOException {
+    void partialUnitMustBeResentAfterTheWalIsReopened() throws IOException {
         try (Engine engine = replica(false)) {
             ReplicaLogWriter intake = intake(engine);
             intake.append(bytes(SET_A), 0);
@@ -375,7 +375,7 @@ class ApplierTest {
     }
 
     @Test
-    void tellsWhenAnAcknowledgementIsWanted() throws IOException {
+    void notifiesListenerOfGetack() throws IOException {
         List<Long> wanted = new ArrayList<>();
         try (Engine engine = replica(false)) {
             engine.applier().listen(new Applier.Listener() {
@@ -400,7 +400,7 @@ class ApplierTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void retentionKeepsWhatIsNotApplied(boolean memory) throws IOException {
+    void retentionKeepsUnappliedWal(boolean memory) throws IOException {
         try (Engine engine = replica(memory)) {
             for (int i = 0; i < 50; i++) {
                 intake(engine).append(bytes(command("SET", "k" + i, "v".repeat(100))), 0);
@@ -421,7 +421,7 @@ class ApplierTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void stopsAtWhatItCannotRunAndStopsThereAgain(boolean memory) throws IOException {
+    void stopsRepeatedlyAtAnUnsupportedCommand(boolean memory) throws IOException {
         String bad = command("MULTI") + command("SET", "b", "2") + command("XADD", "s", "1") + command("EXEC");
         try (Engine engine = replica(memory)) {
             intake(engine).append(bytes(SET_A + bad + command("SET", "c", "3")), 0);
@@ -450,7 +450,7 @@ class ApplierTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void promotionCutsOffWhatCannotBeRun(boolean memory) throws IOException {
+    void promotionTruncatesWalThatCannotBeApplied(boolean memory) throws IOException {
         String id;
         try (Engine engine = replica(memory)) {
             id = engine.identity().id();
@@ -483,7 +483,7 @@ class ApplierTest {
 
     /** Dies with the new log in place, and its role not yet recorded. */
     @Test
-    void crashWhileTheLogIsCutOffLeavesWhatWasApplied() throws IOException {
+    void crashDuringWalTruncationKeepsAppliedWrites() throws IOException {
         Path copy = directory.resolve("copy");
         String id;
         try (Engine engine = replica(false)) {
@@ -518,7 +518,7 @@ class ApplierTest {
     }
 
     @Test
-    void replacedKeyspaceGoesOn() throws IOException {
+    void resumesAfterTheKeyspaceIsReplaced() throws IOException {
         try (Engine engine = replica(false)) {
             intake(engine).append(bytes(SET_A + command("XADD", "s", "1")), 0);
             applyAll(engine);
@@ -536,7 +536,7 @@ class ApplierTest {
     }
 
     @Test
-    void primaryDoesNotStartWhereItsOwnLogCannotBeRun() throws IOException {
+    void primaryRefusesToStartIfItsWalCannotBeReplayed() throws IOException {
         Path copy = directory.resolve("copy");
         try (Engine engine = replica(false)) {
             intake(engine).append(bytes(SET_A + command("XADD", "s", "1")), 0);

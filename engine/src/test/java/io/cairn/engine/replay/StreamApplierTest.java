@@ -84,7 +84,7 @@ class StreamApplierTest {
     }
 
     @Test
-    void appliesWholeUnitsAndKeepsTheRest() {
+    void appliesCompleteUnitsAndBuffersTheRest() {
         String whole = command("SELECT", "2") + command("SET", "a", "1") + command("PING");
         String half = command("MULTI") + command("SET", "b", "2") + command("SELECT", "3");
         ByteBuffer bytes = buffer(whole + half + "*3\r\n$3\r\nSET\r\n$");
@@ -103,7 +103,7 @@ class StreamApplierTest {
     }
 
     @Test
-    void acknowledgesWhatPrecedesTheRequest() {
+    void acknowledgesTheOffsetBeforeGetack() {
         String set = command("SET", "a", "1");
         String ask = command("REPLCONF", "GETACK", "*");
         applier.apply(buffer(set + ask + set), 1);
@@ -120,7 +120,7 @@ class StreamApplierTest {
     }
 
     @Test
-    void commitsWhatPrecedesDamage() {
+    void commitsUnitsThatPrecedeCorruption() {
         String set = command("SET", "a", "1");
         assertThrows(ProtocolException.class, () -> applier.apply(buffer(set + "junk"), 1));
         assertEquals(100 + set.length(), keyspace.end());
@@ -128,7 +128,7 @@ class StreamApplierTest {
     }
 
     @Test
-    void neverPassesOverWhatFails() {
+    void neverSkipsAFailedCommand() {
         String fine = command("SET", "a", "1");
         String bad = command("MULTI") + command("SET", "b", "1") + command("NOT", "c") + command("EXEC");
         UnitFailedException failed =
@@ -142,7 +142,7 @@ class StreamApplierTest {
     }
 
     @Test
-    void leavesWholeDatabasesAsTheyWereIfTheUnitFails() {
+    void failedUnitRollsBackFlushall() {
         String fine = command("SET", "a", "1");
         String bad = command("MULTI") + command("FLUSHALL") + command("NOT", "c") + command("EXEC");
         assertThrows(UnitFailedException.class, () -> applier.apply(buffer(fine + bad), 1));
@@ -151,7 +151,7 @@ class StreamApplierTest {
     }
 
     @Test
-    void ignoresWhatConcernsTheLinkWithinTransactions() {
+    void ignoresReplconfAndPingInTransactions() {
         String unit = command("MULTI") + command("REPLCONF", "GETACK", "*") + command("PING") + command("EXEC");
         applier.apply(buffer(unit), 1);
         assertEquals(100 + unit.length(), keyspace.end());
@@ -159,7 +159,7 @@ class StreamApplierTest {
     }
 
     @Test
-    void refusesDatabasesThatAreNotThere() {
+    void refusesNonexistentDatabases() {
         String fine = command("SELECT", "3") + command("SET", "a", "1");
         String beyond = command("MULTI") + command("SELECT", "99") + command("SET", "b", "1") + command("EXEC");
         UnitFailedException refused =

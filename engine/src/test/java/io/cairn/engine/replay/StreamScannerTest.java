@@ -96,7 +96,7 @@ class StreamScannerTest {
     }
 
     @Test
-    void tellsHowMuchIsMissingOfALargeArgument() {
+    void reportsMissingBytesOfALargeArgument() {
         byte[] begun = "*2\r\n$3\r\nSET\r\n$500\r\nabc".getBytes(US_ASCII);
         StreamScanner scanner = new StreamScanner(0);
         scanner.scan(ByteBuffer.wrap(begun));
@@ -120,7 +120,7 @@ class StreamScannerTest {
                 "*1\r\n$6\r\nSELECT\r\n",
                 "*2\r\n$6\r\nSELECT\r\n$11\r\n00000000000\r\n"
             })
-    void refusesWhatIsNoCommandAndKnowsWhatPrecedes(String damage) {
+    void refusesMalformedInputAndKeepsTheLastUnitEnd(String damage) {
         byte[] bytes = ("*1\r\n$4\r\nPING\r\n" + damage).getBytes(US_ASCII);
         StreamScanner scanner = new StreamScanner(0);
         assertThrows(ProtocolException.class, () -> scanner.scan(ByteBuffer.wrap(bytes)));

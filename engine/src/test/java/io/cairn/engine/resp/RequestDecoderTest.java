@@ -63,7 +63,7 @@ class RequestDecoderTest {
     }
 
     @Test
-    void readsQuotedWordsAsRedisDoes() {
+    void readsQuotedArgumentsAsRedisDoes() {
         assertEquals(
                 List.of("\n\r\t\b\u0007AxQ|\u0000\u00ff|\\n"),
                 feed("\"\\n\\r\\t\\b\\a\\x41x\\Q\" \"\\x00\\xff\" '\\n'\n"));
@@ -71,7 +71,7 @@ class RequestDecoderTest {
     }
 
     @Test
-    void givesTheSameRequestsByteByByteAndInAnyPieces() {
+    void decodesTheSameRequestsInAnyChunking() {
         Random random = new Random(7);
         ByteArrayOutputStream stream = new ByteArrayOutputStream();
         List<String> expected = new ArrayList<>();
@@ -134,7 +134,7 @@ class RequestDecoderTest {
     }
 
     @Test
-    void passesOverLongArgumentsForWhoWantsToKnowLittle() {
+    void skipsLongArgumentsOnRequest() {
         RequestDecoder decoder = RequestDecoder.ofStream(5);
         ByteBuffer begun = ByteBuffer.wrap(bytes("*3\r\n$3\r\nSET\r\n$6\r\nsecret\r\n$100\r\nabc"));
         assertNull(decoder.next(begun));
@@ -145,7 +145,7 @@ class RequestDecoderTest {
     }
 
     @Test
-    void keepsBinaryArgumentsWhole() {
+    void keepsBinaryArgumentsIntact() {
         byte[] value = new byte[300_000];
         new Random(1).nextBytes(value);
         ByteArrayOutputStream stream = new ByteArrayOutputStream();
@@ -166,7 +166,7 @@ class RequestDecoderTest {
     }
 
     @Test
-    void refusesWhatIsNoRequest() {
+    void refusesMalformedRequests() {
         assertRefused("*a\r\n", "invalid multibulk length");
         assertRefused("*2147483648\r\n", "invalid multibulk length");
         assertRefused("*1\r\n:4\r\n", "expected '$', got ':'");
@@ -182,7 +182,7 @@ class RequestDecoderTest {
     }
 
     @Test
-    void refusesLargeRequestsOfClientsThatHaveNotLoggedIn() {
+    void refusesLargeRequestsOfUnauthenticatedClients() {
         decoder.authenticated(false);
         assertEquals(
                 "ERR Protocol error: unauthenticated multibulk length",
@@ -196,7 +196,7 @@ class RequestDecoderTest {
     }
 
     @Test
-    void allocatesNothingForWhatWasOnlyAnnounced() {
+    void allocatesNothingForAnAnnouncedLength() {
         for (int i = 0; i < 1000; i++) {
             RequestDecoderTest client = new RequestDecoderTest();
             assertTrue(client.feed("*2147483647\r\n$536870912\r\nabc").isEmpty());
@@ -204,7 +204,7 @@ class RequestDecoderTest {
     }
 
     @Test
-    void endsClientsWhoseRequestGrowsBeyondTheLimit() {
+    void rejectsARequestThatGrowsBeyondTheLimit() {
         decoder.limits(1 << 20, 2 << 20, Long.MAX_VALUE);
         String arg = "$1000000\r\n" + "x".repeat(1_000_000) + "\r\n";
         assertTrue(feed("*9\r\n" + arg).isEmpty());
@@ -248,7 +248,7 @@ class RequestDecoderTest {
     }
 
     @Test
-    void countsWhatEmptyArgumentsTake() {
+    void countsTheOverheadOfEmptyArguments() {
         int free = RequestDecoder.FREE_BYTES / RequestDecoder.ARG_BYTES;
         assertTrue(feed("*1000000\r\n" + "$0\r\n\r\n".repeat(free)).isEmpty());
         assertEquals(0, decoder.excessBytes());
@@ -257,7 +257,7 @@ class RequestDecoderTest {
     }
 
     @Test
-    void refusesWhatWouldNeverBeAllowed() {
+    void refusesARequestLargerThanTheHeapBudget() {
         decoder.limits(512 << 20, 1 << 30, 100 << 20);
         assertTrue(feed("*2\r\n$104857576\r\n").isEmpty());
         decoder.allow(100 << 20);

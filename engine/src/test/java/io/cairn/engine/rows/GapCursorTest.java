@@ -71,7 +71,7 @@ class GapCursorTest {
     }
 
     @Test
-    void stepsOverDeletedKeysOnceAndNeverWhereItMustNotTakeLong() {
+    void skipsTombstonesOnceAndNeverInNonBlockingReads() {
         try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small())) {
             int keys = 50_000;
             put(store, 0, keys);
@@ -95,7 +95,7 @@ class GapCursorTest {
 
     /** A key that came and went in a gap must not have the rest of the gap walked over each time. */
     @Test
-    void stepsOverDeletedKeysOnceThoughOneCameBetween() {
+    void skipsTombstonesOnceAfterAShortLivedKeyInTheGap() {
         try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small())) {
             int keys = 50_000;
             put(store, 0, keys);
@@ -112,7 +112,7 @@ class GapCursorTest {
 
     /** RocksDB knows nothing of the key that the write buffer has in its gap, until that is flushed. */
     @Test
-    void findsAKeyThatWaitsAmongDeletedOnes() {
+    void findsAnUnflushedKeyAmongTombstones() {
         try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small())) {
             put(store, 0, 50_000);
             store.flush();

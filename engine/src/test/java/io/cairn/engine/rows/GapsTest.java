@@ -77,7 +77,7 @@ class GapsTest {
     }
 
     @Test
-    void doesNotWalkOverWhatWasWorkedOff() {
+    void doesNotRescanTombstonesOfProcessedRows() {
         int rows = 20_000;
         write(batch -> {
             for (int i = 0; i < rows; i++) {

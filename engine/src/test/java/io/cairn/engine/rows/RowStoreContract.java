@@ -98,7 +98,7 @@ public abstract class RowStoreContract {
     }
 
     @Test
-    void drawsFromFewKeysWhereManyWere() {
+    void samplesRemainingKeysAfterMassDeletion() {
         for (int i = 0; i < 20_000; i++) {
             put(3, "key:" + i, "row");
         }
@@ -118,7 +118,7 @@ public abstract class RowStoreContract {
     // ---- single rows
 
     @Test
-    void findsWhatWasPut() {
+    void readsBackWrittenRows() {
         write(batch -> batch.put(Family.ROWS, bytes("version1a"), bytes("x")));
         assertEquals("x", text(store.get(Family.ROWS, bytes("version1a"), ReadOptions.DISK)));
         assertNull(store.get(Family.ROWS, bytes("version1b"), ReadOptions.DISK));
@@ -146,7 +146,7 @@ public abstract class RowStoreContract {
     }
 
     @Test
-    void tellsKeysWithTheSameHashApart() {
+    void distinguishesKeysWithTheSameHash() {
         write(batch -> {
             for (int i = 0; i < 100; i++) {
                 batch.putMeta(7, 1, bytes("k" + i), bytes("v" + i));
@@ -223,7 +223,7 @@ public abstract class RowStoreContract {
     // ---- cursors
 
     @Test
-    void walksBothWaysWithinBounds() {
+    void iteratesInBothDirectionsWithinBounds() {
         putRows(Family.ROWS, "a", "b", "c", "d", "e");
         try (RowCursor cursor = store.cursor(Family.ROWS, bytes("b"), bytes("e"), ReadOptions.DISK)) {
             assertFalse(cursor.valid());
@@ -260,7 +260,7 @@ public abstract class RowStoreContract {
 
     /** It is below every other, also below one that begins with 0. */
     @Test
-    void walksToTheEmptyKey() {
+    void iteratesToTheEmptyKey() {
         write(batch -> batch.put(Family.SYSTEM, new byte[0], bytes("row")));
         try (RowCursor cursor = store.cursor(Family.SYSTEM, new byte[0], new byte[1], ReadOptions.DISK)) {
             cursor.seekToFirst();
@@ -293,7 +293,7 @@ public abstract class RowStoreContract {
     }
 
     @Test
-    void walksMetaRowsByNamespaceAndKey() {
+    void iteratesMetaRowsByNamespaceAndKey() {
         put(2, "b", "2b");
         put(1, "z", "1z");
         put(2, "a", "2a");
@@ -407,7 +407,7 @@ public abstract class RowStoreContract {
     }
 
     @Test
-    void holdsCheckpointsStillWhileWritesGoOn() throws Exception {
+    void checkpointsAreUnaffectedByLaterWrites() throws Exception {
         int rows = 2000;
         write(batch -> {
             for (int i = 0; i < rows; i++) {
@@ -541,7 +541,7 @@ public abstract class RowStoreContract {
     }
 
     @Test
-    void givesFigures() {
+    void reportsStatistics() {
         put(1, "k", "v");
         assertFalse(store.stats().isEmpty());
     }

@@ -44,12 +44,12 @@ class ElementFetchTest {
     private final List<String> looked = new ArrayList<>();
 
     @Test
-    void looksAtTheRowsOfElementsInMemory() {
+    void fetchesElementRowsInMemory() {
         looksAtTheRows(new MemoryRowStore());
     }
 
     @Test
-    void looksAtTheRowsOfElementsOnDisk() {
+    void fetchesElementRowsOnDisk() {
         looksAtTheRows(RocksRowStore.open(directory.resolve("rows"), RocksOptions.small()));
     }
 
@@ -95,7 +95,7 @@ class ElementFetchTest {
     }
 
     @Test
-    void looksAtSomeDozensAtATime() {
+    void fetchesInBoundedBatches() {
         RowStore store = new MemoryRowStore();
         try (Workbench bench = new Workbench(store, Limits.DEFAULT)) {
             fill(bench, SET, 5000);

@@ -32,7 +32,7 @@ class RandomElementsTest {
     private static final int MEMBERS = 2000;
 
     @Test
-    void givesEveryMemberTheSameChance() {
+    void samplesMembersUniformly() {
         try (Workbench bench = new Workbench(new MemoryRowStore(), Limits.DEFAULT)) {
             byte[] row = fill(bench, MEMBERS);
             RandomElements sample = RandomElements.ofSet(bench.batch, row, new Random(20));
@@ -57,7 +57,7 @@ class RandomElementsTest {
 
     /** Once all rows are known to the store, a draw asks for one of them; rows of the batch's own are respected. */
     @Test
-    void drawsOneFromWhatTheTurnSeesOfASetThatTheStoreKnows(@TempDir Path directory) {
+    void samplingACachedSetSeesUncommittedChanges(@TempDir Path directory) {
         RocksRowStore store = RocksRowStore.open(directory, RocksOptions.small());
         try (Workbench bench = new Workbench(store, Limits.DEFAULT)) {
             byte[] filled = fill(bench, MEMBERS);
@@ -116,7 +116,7 @@ class RandomElementsTest {
     }
 
     @Test
-    void drawsDifferentMembersFromALargeSet() {
+    void samplesDistinctMembersFromALargeSet() {
         try (Workbench bench = new Workbench(new MemoryRowStore(), Limits.DEFAULT)) {
             byte[] row = fill(bench, MEMBERS);
             RandomElements sample = RandomElements.ofSet(bench.batch, row, new Random(21));
@@ -130,7 +130,7 @@ class RandomElementsTest {
 
     /** Rows laid out by hand so that all hashes lie close together, as a client could arrange that picked members for it. */
     @Test
-    void findsMembersWhoseHashesCrowd() {
+    void findsMembersWithClusteredHashes() {
         try (Workbench bench = new Workbench(new MemoryRowStore(), Limits.DEFAULT)) {
             long version = bench.batch.rows().newVersion();
             for (int i = 0; i < 500; i++) {

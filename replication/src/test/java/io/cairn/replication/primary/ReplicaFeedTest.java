@@ -110,7 +110,7 @@ class ReplicaFeedTest {
 
     /** The log from before a restart is checked before it goes out. */
     @Test
-    void sendsNothingOfADamagedSegmentAndThenEverything() throws IOException {
+    void corruptSegmentIsNotSentAndForcesAFullResync() throws IOException {
         sendsNothingAndThenEverything(
                 damaged -> {
                     byte[] bytes = Files.readAllBytes(damaged);
@@ -121,7 +121,7 @@ class ReplicaFeedTest {
     }
 
     @Test
-    void sendsEverythingToWhomADeletedSegmentIsMissing() throws IOException {
+    void deletedSegmentForcesAFullResync() throws IOException {
         sendsNothingAndThenEverything(Files::delete, true);
     }
 
@@ -201,7 +201,7 @@ class ReplicaFeedTest {
 
     /** The log behind a snapshot is bounded while that is sent and loaded; the replica does not begin again at once. */
     @Test
-    void endsAFullSynchronizationThatKeepsTooMuchLog() throws IOException {
+    void abortsAFullResyncThatRetainsTooMuchWal() throws IOException {
         AtomicLong now = new AtomicLong(NOW);
         AtomicLong most = new AtomicLong(10_000);
         try (Engine engine = Engine.open(
@@ -249,7 +249,7 @@ class ReplicaFeedTest {
 
     /** A client that takes a backup wants no log behind it. */
     @Test
-    void snapshotAloneKeepsNoLog() throws IOException {
+    void rdbOnlyTransferDoesNotPinTheWal() throws IOException {
         try (Engine engine = Engine.open(
                 EngineOptions.defaults(directory).withClock(TestClock.stopped(NOW)), commands, SnapshotSource.NONE)) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start());
@@ -266,7 +266,7 @@ class ReplicaFeedTest {
 
     /** The last byte is not there yet; the replica would take everything anew for it. */
     @Test
-    void replicaThatHasLessThanItsOwnOnesTellsThemToWait() throws IOException {
+    void replicaBehindItsSubReplicaRepliesNomasterlink() throws IOException {
         try (Engine engine = Engine.open(
                 EngineOptions.defaults(directory).withClock(TestClock.stopped(NOW)), commands, SnapshotSource.NONE)) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
@@ -310,7 +310,7 @@ class ReplicaFeedTest {
 
     /** Nothing is lost by that: what it asks of replicas is asked again. */
     @Test
-    void timePassesAlsoWhileTheLogRefusesWrites() throws IOException {
+    void tickSurvivesAWalThatRefusesWrites() throws IOException {
         AtomicLong now = new AtomicLong(NOW);
         AtomicBoolean isFull = new AtomicBoolean();
         StepObserver disk = step -> {

@@ -30,7 +30,7 @@ class ResyncTest {
     }
 
     @Test
-    void refusesWhatTheLogDoesNotHold() {
+    void refusesOffsetsOutsideTheWal() {
         assertEquals(Reason.TOO_OLD, decide(OWN, 100).reason());
         assertEquals(Reason.AHEAD, decide(OWN, 1002).reason());
         assertEquals(Reason.TOO_OLD, decide(OWN, 0).reason());
@@ -39,7 +39,7 @@ class ResyncTest {
     }
 
     @Test
-    void sendsEverythingToWhoNeedsWhatIsDamaged() {
+    void requiresFullResyncIfTheNeededWalIsCorrupt() {
         assertEquals(Reason.DAMAGED, decide(OWN, 600).unlessCorrupt(600).reason());
         assertTrue(decide(OWN, 601).unlessCorrupt(600).partial());
         assertEquals(Reason.TOO_OLD, decide(OWN, 100).unlessCorrupt(600).reason());
@@ -54,7 +54,7 @@ class ResyncTest {
     }
 
     @Test
-    void refusesOtherHistoriesAndThoseThatAsk() {
+    void requiresFullResyncForUnknownIdsAndOnRequest() {
         assertEquals(Reason.UNKNOWN_ID, decide("c".repeat(40), 600).reason());
         assertEquals(Reason.REQUESTED, decide("?", -1).reason());
         Resync withoutPrevious = Resync.decide(List.of(PREVIOUS), 200, LogIdentity.of(OWN), 0, 1000);

@@ -116,7 +116,7 @@ class SharedCheckpointsTest {
     }
 
     @Test
-    void releasesThemWhenTheReplicaComesBackWithoutResuming() throws IOException {
+    void releasesThemWhenTheReplicaReconnectsWithoutResuming() throws IOException {
         interrupt();
         checkpoints.forget("another replica");
         assertEquals(1, checkpoints.retained());

@@ -28,7 +28,7 @@ class SnapshotThrottleTest {
     }
 
     @Test
-    void keepsToTheRateAlsoAfterAnIdleTime() {
+    void honoursTheRateAlsoAfterAnIdleTime() {
         assertEquals(0, millisToSend(100, 250_000));
         limit.set(1_000_000);
         assertEquals(25_000, millisToSend(101, 250_000));

@@ -150,7 +150,7 @@ class ReplicaLinkTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void snapshotThatIsWholeIsPutInPlaceThoughTheConnectionEnded(boolean withMark) throws IOException {
+    void completeSnapshotIsInstalledEvenIfTheConnectionClosed(boolean withMark) throws IOException {
         follow();
         synchronize("");
         String snapshot = snapshot();
@@ -168,7 +168,7 @@ class ReplicaLinkTest {
     }
 
     @Test
-    void snapshotThatIsNotWholeIsThrownAway() throws IOException {
+    void incompleteSnapshotIsDiscarded() throws IOException {
         write();
         String id = engine.identity().id();
         follow();
@@ -185,7 +185,7 @@ class ReplicaLinkTest {
 
     /** Each question costs the primary a snapshot. */
     @Test
-    void waitsForRoomForTheSnapshotBeforeItAsksAgain() throws IOException {
+    void waitsForDiskSpaceBeforeRequestingAnotherSnapshot() throws IOException {
         follow();
         synchronize("");
         long length = 1L << 60;
@@ -254,7 +254,7 @@ class ReplicaLinkTest {
 
     /** A real Redis takes one id, and would fork for a snapshot if it were the wrong one. */
     @Test
-    void asksUnderTheIdThatThePrimaryHasToo() {
+    void sendsPsyncWithAnIdThatThePrimaryShares() {
         write();
         long next = engine.offset() + 1;
         String first = engine.identity().id();
@@ -286,7 +286,7 @@ class ReplicaLinkTest {
     }
 
     @Test
-    void tellsNoOtherIdsWhereThereAreNone() {
+    void announcesNoAlternativeIdsIfThereAreNone() {
         write();
         engine.follow();
         engine.promote();
@@ -302,7 +302,7 @@ class ReplicaLinkTest {
 
     /** What follows the common point is a message: no earlier rows are needed to go back. */
     @Test
-    void goesBackToWhatItHasInCommonWithThePrimary() {
+    void rewindsToTheLastOffsetSharedWithThePrimary() {
         write();
         String id = engine.identity().id();
         long common = engine.offset();
@@ -321,7 +321,7 @@ class ReplicaLinkTest {
 
     /** Its backlog begins later, or the rows are of behind that point: a snapshot will be sent anyway. */
     @Test
-    void staysAsItIsWhereThePrimaryCannotGoOn() {
+    void doesNotRewindIfPartialResyncIsImpossible() {
         write();
         String id = engine.identity().id();
         long common = engine.offset();

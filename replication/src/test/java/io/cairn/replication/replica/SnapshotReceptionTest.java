@@ -86,7 +86,7 @@ class SnapshotReceptionTest {
     }
 
     @Test
-    void takesASnapshotOfTheLengthAnnounced() throws Exception {
+    void acceptsASnapshotOfTheAnnouncedLength() throws Exception {
         for (int pieceBytes : new int[] {7, 1 << 20}) {
             Result result = receive(snapshot(), pieceBytes, null);
             assertNull(result.failure);
@@ -113,7 +113,7 @@ class SnapshotReceptionTest {
     }
 
     @Test
-    void handsOverWhatFollowsTheMark() throws Exception {
+    void passesOnTheBytesAfterTheEofMark() throws Exception {
         byte[] stream = "*1\r\n$4\r\nPING\r\n".getBytes(US_ASCII);
         Result result = receive(and(snapshot(), MARK, stream), 1 << 20, MARK);
         assertNull(result.failure);
@@ -122,7 +122,7 @@ class SnapshotReceptionTest {
     }
 
     @Test
-    void refusesAnotherMark() throws Exception {
+    void refusesAWrongEofMark() throws Exception {
         byte[] other = MARK.clone();
         other[39]++;
         Result result = receive(and(snapshot(), other), 1 << 20, MARK);

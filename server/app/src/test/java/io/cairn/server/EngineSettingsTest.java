@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class EngineSettingsTest {
     /** What takes all memory outside of the heap leaves none for a full resynchronization. */
     @Test
-    void leavesOthersHalfOfTheMemoryOutsideOfTheHeap() {
+    void capsTheRowCacheAtHalfOfOffHeapMemory() {
         assertEquals(RocksOptions.maxRowCacheBytes(), rowCacheBytes("rocksdb-row-cache-bytes", "1000gb"));
         assertEquals(1 << 20, rowCacheBytes("rocksdb-row-cache-bytes", "1mb"));
     }

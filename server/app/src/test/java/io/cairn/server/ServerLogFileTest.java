@@ -52,7 +52,7 @@ class ServerLogFileTest {
     }
 
     @Test
-    void goesOnInANewFileWhereThisOneWasMovedAwayOrDeleted() throws IOException {
+    void reopensAFileThatWasMovedOrDeleted() throws IOException {
         Path moved = directory.resolve("server.log.1");
         line("one");
         Files.move(file, moved);
@@ -69,7 +69,7 @@ class ServerLogFileTest {
     }
 
     @Test
-    void goesOnAtTheBeginningOfAFileThatWasEmptied() throws IOException {
+    void continuesAtTheStartOfATruncatedFile() throws IOException {
         line("one");
         FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)
                 .close();
@@ -79,7 +79,7 @@ class ServerLogFileTest {
 
     /** Nobody may write there: the log goes on where it was, until that has changed. */
     @Test
-    void staysWithTheOldFileWhileTheNewOneCannotBeWritten() throws IOException {
+    void keepsTheOldFileWhileTheNewOneIsUnwritable() throws IOException {
         Path moved = directory.resolve("server.log.1");
         line("one");
         Files.move(file, moved);

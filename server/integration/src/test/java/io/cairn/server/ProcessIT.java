@@ -66,7 +66,7 @@ final class ProcessIT {
 
     /** As many clients as there are files for beside its own, and it goes on writing. */
     @Test
-    void letsInAsManyClientsAsTheSystemHasFilesFor() throws Exception {
+    void limitsClientsToTheAvailableFileDescriptors() throws Exception {
         int port = FreePort.find();
         List<String> command = new ArrayList<>(List.of("sh", "-c", "ulimit -n 250; exec \"$@\"", "sh"));
         command.addAll(JavaCommand.of(List.of(), Main.class.getName(), serverArgs(port, "--requirepass", "secret")));
@@ -157,7 +157,7 @@ final class ProcessIT {
     }
 
     @Test
-    void keepsFunctionsAndTimesOfFieldsThroughAKill() throws Exception {
+    void functionsAndFieldExpiriesSurviveAKill() throws Exception {
         int port = FreePort.find();
         Files.createDirectories(directory.resolve("data"));
         Process process = startServer(port);
@@ -195,7 +195,7 @@ final class ProcessIT {
     }
 
     @Test
-    void keepsWhatWasWrittenThroughShutdownSignalAndKill() throws Exception {
+    void writesSurviveShutdownSignalAndKill() throws Exception {
         int port = FreePort.find();
         Path pidFile = directory.resolve("pid");
         Files.createDirectories(directory.resolve("data"));
@@ -238,7 +238,7 @@ final class ProcessIT {
     }
 
     @Test
-    void goesOnWhenTheEndThatASignalBeganIsAborted() throws Exception {
+    void keepsRunningIfASignalledShutdownIsAborted() throws Exception {
         int port = FreePort.find();
         Process process = startServer(port, "--shutdown-timeout", "1000");
         try (RawClient client = connect(process, port);
@@ -276,7 +276,7 @@ final class ProcessIT {
     }
 
     @Test
-    void outlivesItsTerminalAndEndsWhenInterrupted() throws Exception {
+    void ignoresSighupAndSigpipeAndExitsOnSigint() throws Exception {
         int port = FreePort.find();
         Files.createDirectories(directory.resolve("data"));
         Process process = startServer(port);
@@ -294,7 +294,7 @@ final class ProcessIT {
 
     /** An orderly end waits for commands under way; an operator who interrupts again does not wait for it. */
     @Test
-    void endsAtOnceWhenInterruptedTwice() throws Exception {
+    void exitsImmediatelyOnASecondSigint() throws Exception {
         int port = FreePort.find();
         Files.createDirectories(directory.resolve("data"));
         Process process = startServer(port, "--enable-debug-command", "yes");
@@ -322,7 +322,7 @@ final class ProcessIT {
 
     /** Ten values of 25 MiB at once, where the heap has 256. */
     @Test
-    void isNotEndedByManyLargeValues() throws Exception {
+    void survivesManyLargeValues() throws Exception {
         int port = FreePort.find();
         Files.createDirectories(directory.resolve("data"));
         Process process = startServer(port);
@@ -359,7 +359,7 @@ final class ProcessIT {
     }
 
     @Test
-    void endsInPeaceThoughNotAllIsSynced() throws Exception {
+    void shutsDownCleanlyWithUnsyncedWrites() throws Exception {
         int port = FreePort.find();
         Files.createDirectories(directory.resolve("data"));
         Process process = startServer(port, "--appendfsync", "always");
@@ -374,7 +374,7 @@ final class ProcessIT {
     }
 
     @Test
-    void saysWhatIsWrongWithItsConfigurationAndEndsWithOne() throws Exception {
+    void reportsConfigurationErrorsAndExitsWithStatus1() throws Exception {
         Process process = start("--foo", "bar");
         assertEquals(1, end(process));
         assertTrue(
@@ -389,7 +389,7 @@ final class ProcessIT {
     }
 
     @Test
-    void refusesAPortThatIsTaken() throws Exception {
+    void refusesAPortInUse() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Files.createDirectories(directory.resolve("data"));
             Process process = startServer(taken.getLocalPort(), "--engine", "memory", "--wal", "no");
@@ -400,7 +400,7 @@ final class ProcessIT {
     }
 
     @Test
-    void saysInALineWhyItCannotUseItsFolder() throws Exception {
+    void reportsAnUnusableDirectoryInOneLine() throws Exception {
         Path file = Files.createFile(directory.resolve("file"));
         Process process = start("--dir", file.toString(), "--port", "0", "--bind", "127.0.0.1");
         assertEquals(1, end(process));

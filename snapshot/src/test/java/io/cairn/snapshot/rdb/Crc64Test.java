@@ -34,7 +34,7 @@ class Crc64Test {
     }
 
     @Test
-    void continuesOverPieces() {
+    void continuesAcrossChunks() {
         byte[] bytes = new byte[10_000];
         new Random(8).nextBytes(bytes);
         long whole = Crc64.update(0, bytes, 0, bytes.length);

@@ -79,14 +79,14 @@ class LzfTest {
     }
 
     @Test
-    void makesRepetitionsShort() {
+    void compressesRepetitions() {
         byte[] output = new byte[4000];
         int length = new Lzf().compress(new byte[264_000], output, output.length);
         assertTrue(length > 0 && length < 264_000 / 80, "length " + length);
     }
 
     @Test
-    void refusesALengthThatIsNotThatOfTheBytes() {
+    void refusesAWrongLength() {
         byte[] compressed = {2, 'a', 'b', 'c', (byte) 0xE0, 0x0C, 2};
         for (long length : new long[] {0, 23, 25, 1L << 40, -1}) {
             assertThrows(BadEncodingException.class, () -> Lzf.decompress(compressed, length));

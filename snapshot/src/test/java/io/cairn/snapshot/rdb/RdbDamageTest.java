@@ -87,7 +87,7 @@ class RdbDamageTest {
     }
 
     @Test
-    void lengthsCostNothingBeforeTheirBytesAreThere() {
+    void announcedLengthsAllocateNothingBeforeTheDataArrives() {
         Map<String, Supplier<RdbBytes>> lies = new LinkedHashMap<>();
         long[] lengths = {1L << 24, Integer.MAX_VALUE - 20, Integer.MAX_VALUE, 1L << 32, 1L << 40, Long.MAX_VALUE};
         for (long length : lengths) {

@@ -33,7 +33,7 @@ class RdbReaderTest {
     private static final byte[] ZA = bytes(0x01).ascii("a").done();
 
     @Test
-    void skipsWhatIsNoKey() throws IOException {
+    void skipsRecordsThatAreNotKeys() throws IOException {
         RdbBytes rdb = rdb(12);
         rdb.raw(0xFA).string("redis-ver").string("7.4.0");
         // Module data: id, when, then one value of each kind.
@@ -49,7 +49,7 @@ class RdbReaderTest {
     }
 
     @Test
-    void expiryIsOfTheNextKeyAlone() throws IOException {
+    void expiryAppliesOnlyToTheNextKey() throws IOException {
         RdbBytes rdb = rdb(9).raw(0xFC).little(8, 1234).raw(0xF9, 1).key(0, "a").string("");
         rdb.key(0, "b").string("").raw(0xFC).little(8, -77).key(0, "c").string("");
         Dump dump = RoundTripTest.read(rdb.end(), RdbReadOptions.DEFAULT);
@@ -101,7 +101,7 @@ class RdbReaderTest {
     }
 
     @Test
-    void leavesOutEmptyCollections() throws IOException {
+    void skipsEmptyCollections() throws IOException {
         RdbBytes rdb = rdb(11);
         for (int type = 1; type <= 5; type++) {
             rdb.key(type, "plain" + type).length(0);
@@ -128,14 +128,14 @@ class RdbReaderTest {
     }
 
     @Test
-    void takesAZeroChecksumForNone() throws IOException {
+    void treatsAZeroChecksumAsAbsent() throws IOException {
         byte[] rdb = rdb(9).key(0, "a").string("b").raw(0xFF).little(8, 0).done();
         assertEquals(
                 1, RoundTripTest.read(rdb, RdbReadOptions.DEFAULT).entries().size());
     }
 
     @Test
-    void ignoresAWrongChecksumIfTold() throws IOException {
+    void ignoresAWrongChecksumOnRequest() throws IOException {
         byte[] rdb = rdb(9).key(0, "a").string("b").raw(0xFF).little(8, 1).done();
         RoundTripTest.read(rdb, RdbReadOptions.DEFAULT.withChecksum(false));
         CorruptRdbException e = corrupt(rdb);
@@ -144,7 +144,7 @@ class RdbReaderTest {
     }
 
     @Test
-    void namesTypeAndKeyOfWhatItCannotStore() {
+    void namesTypeAndKeyOfAnUnsupportedValue() {
         for (int type : new int[] {6, 7, 8, 28, 29, 33, 127}) {
             byte[] rdb = rdb(12).key(type, "some key").raw(1, 2, 3).done();
             UnsupportedRdbTypeException e = assertThrows(UnsupportedRdbTypeException.class, () -> read(rdb));
@@ -188,7 +188,7 @@ class RdbReaderTest {
     }
 
     @Test
-    void refusesDatabasesThatItHasNoRoomFor() throws IOException {
+    void refusesDatabasesOutOfRange() throws IOException {
         byte[] rdb = rdb(9).raw(0xFE, 16).key(0, "a").string("b").end();
         DatabaseOutOfRangeException e = assertThrows(DatabaseOutOfRangeException.class, () -> read(rdb));
         assertTrue(e.toString().contains("database 16 but databases=16"), e.toString());

@@ -25,7 +25,7 @@ class RdbWriterTest {
     private final RdbWriter writer = new RdbWriter(RdbOutput.to(bytes), RdbWriteOptions.STREAM);
 
     @Test
-    void refusesACountThatIsNotTrue() throws IOException {
+    void refusesAWrongElementCount() throws IOException {
         for (int given : new int[] {0, 1, 3}) {
             RdbWriter each = new RdbWriter(RdbOutput.to(bytes), RdbWriteOptions.STREAM);
             each.begin(0, X, -1, ValueType.LIST, 2);
@@ -66,14 +66,14 @@ class RdbWriterTest {
     }
 
     @Test
-    void failsIfTheOutputDoesNotTakeEverything() throws IOException {
+    void failsOnAShortWrite() throws IOException {
         RdbWriter unlucky = new RdbWriter(buffer -> buffer.get(), RdbWriteOptions.STREAM);
         unlucky.string(0, X, -1, X);
         assertThrows(IOException.class, unlucky::flush);
     }
 
     @Test
-    void handsOverFullBuffers() throws IOException {
+    void writesFullBuffers() throws IOException {
         List<Integer> sizes = new ArrayList<>();
         RdbWriter counted = new RdbWriter(
                 buffer -> {
@@ -111,7 +111,7 @@ class RdbWriterTest {
     }
 
     @Test
-    void goesThroughStreamsAndChannelsAlike() throws IOException {
+    void writesTheSameToStreamsAndChannels() throws IOException {
         Dump dump = RandomDump.withProducers(31, 50);
         byte[] expected = RoundTripTest.write(dump, RdbWriteOptions.STREAM.withDialect(RdbDialect.NEWEST));
         ByteArrayOutputStream channel = new ByteArrayOutputStream();
@@ -138,7 +138,7 @@ class RdbWriterTest {
     }
 
     @Test
-    void aPositionIsWholeOrNone() {
+    void replicationPositionIsValidOrAbsent() {
         RdbFields fields = new RdbFields();
         String id = "8371b4fb1155b71f4a04d3e1bc3e18c4a990aeeb";
         fields.aux("repl-id", Dump.bytes(id));
@@ -155,7 +155,7 @@ class RdbWriterTest {
     }
 
     @Test
-    void findsAnElementTwiceInALargeCollectionAndForgetsItForTheNext() throws IOException {
+    void detectsADuplicateElementWithinEachLargeCollection() throws IOException {
         for (boolean twice : new boolean[] {false, true}) {
             bytes.reset();
             RdbWriter large = new RdbWriter(RdbOutput.to(bytes), RdbWriteOptions.STREAM);

@@ -57,7 +57,7 @@ class RedisDumpIT {
 
     @ParameterizedTest
     @EnumSource
-    void whatNewerServersSaveIsReadAndWhatIsWrittenTheyLoad(PeerServer server) throws IOException {
+    void exchangesDumpsWithNewerServers(PeerServer server) throws IOException {
         Dump saved = new Dump();
         try (RedisProcess redis = RedisProcess.start(server.program(), directory);
                 RespClient client = redis.client()) {
@@ -172,7 +172,7 @@ class RedisDumpIT {
     /** Streams with groups and pending entries: a real server loads what we write, and we read what it saves of that. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void redisGivesBackTheStreamsItWasGiven(boolean compression) throws IOException, InterruptedException {
+    void streamsSurviveARoundTripThroughRedis(boolean compression) throws IOException, InterruptedException {
         for (long seed = 1; seed <= 3; seed++) {
             Dump dump = RandomDump.withStreams(seed, 100);
             dump.entries().values().removeIf(entry -> entry.type() != ValueType.STREAM);
@@ -188,7 +188,7 @@ class RedisDumpIT {
     }
 
     @Test
-    void readsTheStreamsThatRedisMakes() throws IOException {
+    void readsStreamsCreatedByRedis() throws IOException {
         try (RedisProcess redis = RedisProcess.start(directory);
                 RespClient client = redis.client()) {
             for (int i = 0; i < 500; i++) {

@@ -36,7 +36,7 @@ class RoundTripTest {
     }
 
     @Test
-    void stopsBehindTheChecksumAndGivesBackTheRest() throws IOException {
+    void stopsAfterTheChecksumAndReturnsTheRemainingBytes() throws IOException {
         byte[] rdb = write(RandomDump.of(3, 50), RdbWriteOptions.STREAM);
         byte[] more = new byte[1000];
         ByteBuffer both =
@@ -77,7 +77,7 @@ class RoundTripTest {
     /** Valkey has an opcode for that which means something else in a stream of Redis. */
     @ParameterizedTest
     @EnumSource(RdbDialect.class)
-    void saysWhichSlotsAreOnTheirWay(RdbDialect dialect) throws IOException {
+    void carriesImportingSlots(RdbDialect dialect) throws IOException {
         BitSet slots = new BitSet();
         slots.set(159);
         slots.set(200, 301);
@@ -96,7 +96,7 @@ class RoundTripTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"m:", "m:5-4", "m:16384", "m:-1", "m:x", ""})
-    void refusesWhatAreNoSlots(String told) throws IOException {
+    void refusesInvalidSlotRanges(String told) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         RdbWriter writer = new RdbWriter(RdbOutput.to(bytes), RdbWriteOptions.STREAM);
         writer.header(new RdbHeader(1, 1, null));

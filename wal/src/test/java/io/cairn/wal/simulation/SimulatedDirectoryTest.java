@@ -26,7 +26,7 @@ class SimulatedDirectoryTest {
     }
 
     @Test
-    void killKeepsWhatWasWrittenAndEndsOpenFiles() throws IOException {
+    void killKeepsWrittenDataAndClosesOpenFiles() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory(1);
         LogFile file = directory.create("a");
         file.write(bytes(1, 2, 3), 0);
@@ -36,7 +36,7 @@ class SimulatedDirectoryTest {
     }
 
     @Test
-    void powerLossKeepsWhatIsSyncedAndOnlyThatAtWorst() throws IOException {
+    void worstCasePowerLossKeepsOnlySyncedData() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory(1);
         LogFile file = directory.create("a");
         file.write(bytes(1, 2), 0);
@@ -61,7 +61,7 @@ class SimulatedDirectoryTest {
     }
 
     @Test
-    void renameIsAllOrNothing() throws IOException {
+    void renameIsAtomic() throws IOException {
         Set<String> seen = new HashSet<>();
         for (int seed = 0; seed < 50; seed++) {
             SimulatedDirectory directory = new SimulatedDirectory(seed);
@@ -92,7 +92,7 @@ class SimulatedDirectoryTest {
     }
 
     @Test
-    void fullDiskTakesPartOfAWrite() throws IOException {
+    void fullDiskAcceptsPartOfAWrite() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory(1);
         directory.capacity(2);
         LogFile file = directory.create("a");
@@ -105,7 +105,7 @@ class SimulatedDirectoryTest {
     }
 
     @Test
-    void failedSyncDropsTheChangesForGood() throws IOException {
+    void failedSyncDropsTheChangesPermanently() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory(1);
         LogFile file = directory.create("a");
         directory.sync();
@@ -123,7 +123,7 @@ class SimulatedDirectoryTest {
     }
 
     @Test
-    void crashComesAtTheOperationAskedForAndTearsAWrite() throws IOException {
+    void crashOccursAtTheChosenOperationAndTearsAWrite() throws IOException {
         Set<Integer> lengths = new HashSet<>();
         for (int seed = 0; seed < 50; seed++) {
             SimulatedDirectory directory = new SimulatedDirectory(seed);

@@ -95,7 +95,7 @@ class JournalTest {
     }
 
     @Test
-    void hasAllRowsWhileTheKernelRuns() throws IOException {
+    void recoversAllRowsWithinTheSameBoot() throws IOException {
         assertEquals(ROWS, found("boot"));
         try (RocksRowStore store = open("boot")) {
             assertEquals(ROWS, found(store), "killed once more");
@@ -109,7 +109,7 @@ class JournalTest {
     /** A short row waits for its frame to be sealed, and a long one for a flush that does not come. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void hasARowAfterAWhile(boolean isLong) throws IOException {
+    void journalsARowAfterAShortDelay(boolean isLong) throws IOException {
         try (RocksRowStore store = open("boot")) {
             store.flush();
             while (!files().isEmpty()) {
@@ -127,7 +127,7 @@ class JournalTest {
 
     /** Else the rows would stay for ever: what says that they are garbage is deleted behind the drop. */
     @Test
-    void hasWhatWasDropped() {
+    void recoversDroppedRanges() {
         try (RocksRowStore store = open("boot")) {
             store.flush();
             store.drop(List.of(new RowRange(Family.SYSTEM, key(1), key(9))));
@@ -141,7 +141,7 @@ class JournalTest {
 
     /** A row that is new and deleted in one window needs no deletion in a file; but a start may put the two into different windows. */
     @Test
-    void hasTheDeletionOfANewRowWhereverWindowsAreCut() {
+    void recoversDeletionOfANewRowAtAnyMemtableBoundary() {
         try (RocksRowStore store = open("boot")) {
             store.flush();
             RowBatch batch = store.newBatch();
@@ -161,20 +161,20 @@ class JournalTest {
     }
 
     @Test
-    void hasTheFlushedRowsAfterAnotherBoot() throws IOException {
+    void recoversOnlyFlushedRowsAfterAReboot() throws IOException {
         assertEquals(0, found("next boot"));
         assertEquals(List.of(), files());
     }
 
     @Test
-    void hasAllRowsWhereItWasMoved() throws IOException {
+    void recoversAllRowsAfterTheDirectoryIsMoved() throws IOException {
         rows = Files.move(rows, directory.resolve("other"));
         assertEquals(ROWS, found("boot"));
     }
 
     /** It may have been copied later than the log. */
     @Test
-    void hasTheFlushedRowsInACopy() throws IOException {
+    void recoversOnlyFlushedRowsInACopy() throws IOException {
         Path copy = Files.createDirectory(directory.resolve("copy"));
         try (Stream<Path> files = Files.list(rows)) {
             for (Path file : files.toList()) {
@@ -187,7 +187,7 @@ class JournalTest {
 
     /** That one has written later rows, and left the journal as it was. What it had in RocksDB's own log is in the write-ahead log, too. */
     @Test
-    void countsForNothingAfterAVersionWithoutOne() throws Exception {
+    void isIgnoredAfterAVersionWithoutJournalHasWritten() throws Exception {
         RocksDatabase former =
                 RocksDatabase.open(rows, new RocksTuning(RocksOptions.small(), RocksTuning.Purpose.LIVE), false);
         try (WriteOptions logged = new WriteOptions()) {
@@ -199,7 +199,7 @@ class JournalTest {
     }
 
     @Test
-    void looksAtTheFlushedRowsAlone() {
+    void readOnlyOpenSeesOnlyFlushedRows() {
         try (RowView flushed = RocksRowStore.openReadOnly(rows, RocksOptions.small())) {
             assertEquals(0, found(flushed));
         }
@@ -207,7 +207,7 @@ class JournalTest {
     }
 
     @Test
-    void linksWhatIsThereAndNoJournal() throws IOException {
+    void hardLinkedCopyHasAllRowsAndNoJournal() throws IOException {
         Path links = directory.resolve("links");
         try (RocksRowStore store = open("boot")) {
             store.link(links);
@@ -219,7 +219,7 @@ class JournalTest {
 
     /** The write-ahead log leads on from wherever that is; what is written then follows the last whole frame. */
     @Test
-    void endsWhereItIsDamaged() throws IOException {
+    void replayStopsAtCorruption() throws IOException {
         Path file = files().get(0);
         byte[] bytes = Files.readAllBytes(file);
         bytes[bytes.length / 2] ^= 1;
@@ -233,7 +233,7 @@ class JournalTest {
 
     /** Each start goes on in a new file, and leaves the old ones until their rows are flushed. */
     @Test
-    void hasTheFlushedRowsWhereAFileIsMissing() throws IOException {
+    void recoversOnlyFlushedRowsIfAFileIsMissing() throws IOException {
         Path first = files().get(0);
         Files.write(first, Arrays.copyOf(Files.readAllBytes(first), FRAME_BYTES * 3 / 2));
         try (RocksRowStore store = open("boot")) {
@@ -246,7 +246,7 @@ class JournalTest {
 
     /** Writes do not depend on it. */
     @Test
-    void goesOnWithTheNextWindowIfItCannotBeWritten() throws IOException, InterruptedException {
+    void resumesWithTheNextMemtableAfterAWriteFailure() throws IOException, InterruptedException {
         CountDownLatch warned = new CountDownLatch(1);
         Appender<ILoggingEvent> warnings = new AppenderBase<>() {
             @Override

@@ -146,7 +146,7 @@ class TableTest {
 
     /** Each range of the sort loses one key only. */
     @Test
-    void sortsKeysThatAreMadeToBeDeep() {
+    void sortsKeysThatMaximizeRecursionDepth() {
         Table table = new Table(Family.ROWS, new Records(0), 0);
         int count = 2_000;
         for (int i = 0; i < count; i++) {
@@ -162,7 +162,7 @@ class TableTest {
     }
 
     @Test
-    void leavesOutWhatIsDropped() {
+    void omitsDroppedRows() {
         Table table = new Table(Family.ROWS, new Records(0), 0);
         for (byte i = 9; i >= 0; i--) {
             table.add(0, new byte[] {i}, FIRST);
@@ -179,7 +179,7 @@ class TableTest {
     }
 
     @Test
-    void hasMuchSortedOnlyByThreadsThatMayWait() {
+    void onlyThreadsThatMayBlockRunLargeSorts() {
         Table table = new Table(Family.ROWS, new Records(0), 0);
         int refused = 0;
         for (int i = 0; i < 300_000; i++) {
@@ -200,7 +200,7 @@ class TableTest {
     }
 
     @Test
-    void aRowThatIsWrittenAgainAndAgainTakesRoomOnceASeal() {
+    void repeatedOverwritesReuseSpaceUntilSealed() {
         Records records = new Records(0);
         Table table = new Table(Family.ROWS, records, 0);
         for (int length = 1; length <= 200; length++) {
@@ -214,7 +214,7 @@ class TableTest {
     }
 
     @Test
-    void aReaderNeverSeesHalfOfARow() throws InterruptedException {
+    void aReaderNeverSeesAPartialRow() throws InterruptedException {
         Table table = new Table(Family.ROWS, new Records(1 << 20), 0);
         table.put(7, 0, FIRST, new byte[4000], false);
         Thread writer = new Thread(() -> {
@@ -271,7 +271,7 @@ class TableTest {
     }
 
     @Test
-    void aCursorKeepsItsMemoryFromOthers() {
+    void openCursorPreventsReuseOfItsMemory() {
         Records records = new Records(1 << 20);
         Table table = new Table(Family.ROWS, records, 0);
         table.put(7, 0, FIRST, new byte[] {1}, false);

@@ -55,7 +55,7 @@ class WriteBufferTest {
     }
 
     @Test
-    void findsWhatWaitsAndForgetsWhatIsFlushed() {
+    void findsBufferedRowsAndReleasesFlushedOnes() {
         open(memtable -> {});
         rows.add(meta("k", "one"));
         BatchRows batch = meta("k", "two");
@@ -121,7 +121,7 @@ class WriteBufferTest {
 
     /** A key's row is always the newest that was added before the look, wherever it is just then, and though cursors keep old windows. */
     @Test
-    void losesNothingBetweenWindows() throws InterruptedException {
+    void losesNothingAcrossMemtableSwitches() throws InterruptedException {
         AtomicLong stored = new AtomicLong();
         AtomicInteger memtables = new AtomicInteger();
         byte[] counter = bytes("counter");
@@ -165,7 +165,7 @@ class WriteBufferTest {
 
     /** A batch that writes has locks: if it waited here, all would. */
     @Test
-    void neverWaitsForAFlushButSaysThatItIsBehind() {
+    void reportsBackPressureInsteadOfWaitingForAFlush() {
         open(memtable -> await(blocked));
         int added = 0;
         while (!rows.isBehind()) {
@@ -183,7 +183,7 @@ class WriteBufferTest {
 
     /** Else several of them would become one batch, which may be more than RocksDB takes. */
     @Test
-    void isBehindWithOneLargeBatchThatWaits() {
+    void reportsBackPressureWithOneLargePendingBatch() {
         open(memtable -> await(blocked));
         int added = 0;
         while (!rows.isBehind()) {
@@ -198,7 +198,7 @@ class WriteBufferTest {
     }
 
     @Test
-    void isNotBehindWhenClosed() throws InterruptedException {
+    void reportsNoBackPressureWhenClosed() throws InterruptedException {
         open(memtable -> await(blocked));
         rows.add(meta("first", "x".repeat((int) WINDOW_BYTES)));
         while (!rows.isFlushing()) {
@@ -220,7 +220,7 @@ class WriteBufferTest {
 
     /** A full disk is no failure: its rows wait, and nobody waits for them. */
     @Test
-    void rowsThatTheDiskHasNoRoomForAreFlushedWhenItHas() {
+    void retriesTheFlushWhenDiskSpaceIsAvailable() {
         AtomicBoolean full = new AtomicBoolean(true);
         open(memtable -> {
             if (full.get()) {
@@ -244,7 +244,7 @@ class WriteBufferTest {
     }
 
     @Test
-    void aFailureStaysAndIsTold() {
+    void failureIsPermanentAndReported() {
         StorageException cause = new StorageException("disk is gone");
         open(memtable -> {
             throw cause;
@@ -260,7 +260,7 @@ class WriteBufferTest {
 
     /** Else the thread would be gone, those that wait for it would wait for ever, and the next window would take this one's place. */
     @Test
-    void anErrorOfWhateverKindIsAFailure() {
+    void anyErrorCountsAsAFailure() {
         open(memtable -> {
             throw new StackOverflowError("of a test");
         });
@@ -274,7 +274,7 @@ class WriteBufferTest {
     }
 
     @Test
-    void goesOnWhenMemoryWasShort() {
+    void retriesTheFlushAfterOutOfMemoryError() {
         AtomicInteger attempts = new AtomicInteger();
         open(memtable -> {
             if (attempts.incrementAndGet() <= 3) {

@@ -10,7 +10,7 @@ class WriteThrottleTest {
     private final WriteThrottle pace = new WriteThrottle();
 
     @Test
-    void theNextWindowFillsAsTheFrozenOneIsFlushed() {
+    void activeMemtableFillsAsTheFrozenOneIsFlushed() {
         pace.filled(1.1);
         assertFalse(pace.isBehind());
         pace.filled(0);
@@ -28,7 +28,7 @@ class WriteThrottleTest {
     }
 
     @Test
-    void aWriterThatGivesWayNeverHoldsUpClients() {
+    void yieldingBackgroundWriterNeverThrottlesClients() {
         pace.flushed(0);
         double fill = 0;
         for (int step = 1; step <= 10; step++) {

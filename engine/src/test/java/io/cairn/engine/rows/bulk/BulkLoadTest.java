@@ -56,7 +56,7 @@ class BulkLoadTest {
     }
 
     @Test
-    void opensNormallyWithRowsThatCameInNoOrder() throws IOException {
+    void opensNormallyAfterUnorderedInput() throws IOException {
         BulkLoad bulk = BulkLoad.begin(store(), OPTIONS);
         RowBatch batch = bulk.newBatch();
         int rows = 60_000;
@@ -87,7 +87,7 @@ class BulkLoadTest {
     }
 
     @Test
-    void holdsEveryRowOfWhateverShape() {
+    void storesRowsOfAnyShape() {
         long seed = Long.getLong("seed", 7);
         System.out.println("seed=" + seed);
         Random random = new Random(seed);
@@ -126,7 +126,7 @@ class BulkLoadTest {
     }
 
     @Test
-    void takesRowsLargerThanItsChunks() {
+    void acceptsRowsLargerThanItsChunks() {
         byte[] value = new byte[3 * (1 << 20) + 1];
         new Random(5).nextBytes(value);
         byte[] key = Arrays.copyOf(value, RowLimits.KEY_BYTES_MAX); // with its lengths more than a chunk
@@ -151,7 +151,7 @@ class BulkLoadTest {
     }
 
     @Test
-    void laysRowsThatCameInOrderWhereTheyNeedNoMerging() {
+    void orderedInputNeedsNoCompaction() {
         loadAscending(20_000);
         RocksDatabase made =
                 RocksDatabase.open(store(), new RocksTuning(OPTIONS, RocksTuning.Purpose.CHECKPOINT), true);
@@ -180,7 +180,7 @@ class BulkLoadTest {
     }
 
     @Test
-    void takesWritesAfterwards() {
+    void acceptsWritesAfterwards() {
         loadAscending(2_000);
         byte[] key = bytes(String.format("%012d", 7));
         try (RocksRowStore opened = RocksRowStore.open(store(), OPTIONS)) {
@@ -196,7 +196,7 @@ class BulkLoadTest {
     }
 
     @Test
-    void refusesARowThatComesTwice() {
+    void refusesADuplicateRow() {
         for (int others : new int[] {0, 10, 5_000}) {
             Path twice = directory.resolve("twice" + others);
             try (BulkLoad bulk = BulkLoad.begin(twice, OPTIONS)) {
@@ -218,7 +218,7 @@ class BulkLoadTest {
     }
 
     @Test
-    void canBeGivenUp() {
+    void canBeAborted() {
         BulkLoad bulk = BulkLoad.begin(store(), OPTIONS);
         RowBatch batch = bulk.newBatch();
         for (int i = 0; i < 50_000; i++) {

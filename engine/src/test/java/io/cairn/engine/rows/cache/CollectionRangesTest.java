@@ -23,7 +23,7 @@ class CollectionRangesTest {
     private static final long VERSION = 7;
 
     @Test
-    void keepsNoReferenceToWhatIsGone() throws InterruptedException {
+    void keepsNoReferenceToRemovedRanges() throws InterruptedException {
         CollectionRanges ranges = new CollectionRanges(VERSION);
         List<WeakReference<CachedRange>> gone = allButOneGone(ranges, new Random(3));
         assertEquals(STRETCHES - 1, gone.size());
@@ -37,7 +37,7 @@ class CollectionRangesTest {
     }
 
     @Test
-    void findsStretchesWhateverTheirKeysBeginWith() {
+    void findsRangesWithAnyKeyPrefix() {
         Random random = new Random(5);
         RangeShard shard = new RangeShard(new RangeCache(1 << 20));
         for (int round = 0; round < 200; round++) {

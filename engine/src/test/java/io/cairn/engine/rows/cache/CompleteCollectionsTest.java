@@ -39,7 +39,7 @@ class CompleteCollectionsTest {
     private final BatchRows batch = new BatchRows();
 
     @Test
-    void whatAVersionLacksIsNotThere() {
+    void rowMissingFromACompleteVersionIsAbsent() {
         begins(cache, 7);
         assertSame(RowChanges.DELETED, find(key(7, 1)));
         assertSame(RowCache.MISS, find(key(8, 1)));
@@ -60,7 +60,7 @@ class CompleteCollectionsTest {
     }
 
     @Test
-    void aRowThatIsNotTakenMayBeThere() {
+    void uncachedRowIsNotReportedAbsent() {
         begins(cache, 7);
         put(key(7, 1), TOO_LONG, false);
         assertSame(RowCache.MISS, find(key(7, 1)));
@@ -80,7 +80,7 @@ class CompleteCollectionsTest {
     }
 
     @Test
-    void aVersionThatLacksTooManyRowsDoesNotCount() {
+    void versionWithTooManyUncachedRowsIsNotComplete() {
         begins(cache, 7);
         begins(cache, 8);
         for (int i = 0; i < CompleteCollections.MAX_UNCACHED_PER_VERSION; i++) {
@@ -98,7 +98,7 @@ class CompleteCollectionsTest {
     }
 
     @Test
-    void anOlderVersionCountsOnceAllItsRowsWereAdded() {
+    void olderVersionIsCompleteOnceAllItsRowsAreCached() {
         assertTrue(cache.complete(7, () -> {
             assertSame(RowCache.MISS, find(key(7, 1)));
             put(key(7, 2), bytes("written meanwhile"), false);
@@ -116,7 +116,7 @@ class CompleteCollectionsTest {
 
     /** Each lacks what one may; what all of them may lack is less. */
     @Test
-    void manyVersionsLackNoMoreThanThereIsMemoryFor() {
+    void uncachedRowsOfAllVersionsAreBounded() {
         int versions = 100;
         for (int version = 1; version <= versions; version++) {
             begins(cache, version);
@@ -137,7 +137,7 @@ class CompleteCollectionsTest {
     }
 
     @Test
-    void rowsThatDoNotCountMakeWayFirst() {
+    void rowsOfEndedVersionsAreEvictedFirst() {
         RowCache tight = CachedRows.open(8 << 20, MemoryPool.unlimited()).of(RowCache.Kind.ELEMENTS);
         for (int version = 1; version <= 40; version++) {
             begins(tight, version);
@@ -152,7 +152,7 @@ class CompleteCollectionsTest {
     }
 
     @Test
-    void neverTakesARowThatWasEvictedForAbsent() {
+    void neverReportsAnEvictedRowAsAbsent() {
         Random random = new Random(11);
         Map<Integer, byte[]> model = new HashMap<>();
         int version = 0;

@@ -32,7 +32,7 @@ class KeyFilterTest {
     }
 
     @Test
-    void aDeletedKeyMayComeBack() {
+    void doesNotProveADeletedKeyAbsent() {
         KeyFilter filter = new KeyFilter(1 << 20, true);
         assertTrue(filter.provesAbsent(7));
         filter.put(7, 0, KEY, KEY);
@@ -41,7 +41,7 @@ class KeyFilterTest {
     }
 
     @Test
-    void provesNothingBeforeItKnowsTheKeysOfBefore() {
+    void provesNothingUntilExistingKeysAreLoaded() {
         KeyFilter filter = new KeyFilter(1 << 20, false);
         filter.put(7, 0, KEY, KEY);
         assertFalse(filter.provesAbsent(8));
@@ -82,7 +82,7 @@ class KeyFilterTest {
     }
 
     @Test
-    void isOutdatedOnlyIfItHasGrownAndHalfOfItsKeysAreGone() {
+    void isOutdatedOnlyIfItHasGrownAndHalfOfItsKeysAreDeleted() {
         KeyFilter small = withKeys(1000);
         small.namespaceDropped();
         assertFalse(small.isOutdated());

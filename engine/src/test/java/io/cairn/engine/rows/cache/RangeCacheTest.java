@@ -61,7 +61,7 @@ class RangeCacheTest {
     }
 
     @Test
-    void addsNothingThatMayHaveChangedMeanwhile() {
+    void doesNotCacheRowsThatMayHaveChangedConcurrently() {
         write(key(1, 1), new byte[] {1});
         try (RowCursor cursor = cursor(1, null)) {
             cursor.seekToFirst();
@@ -77,7 +77,7 @@ class RangeCacheTest {
     }
 
     @Test
-    void aCursorThatPassesByReadsWhatIsKnownAndAddsNothing() {
+    void nonFillingCursorReadsTheCacheAndAddsNothing() {
         for (int i = 0; i < 300; i++) {
             write(key(1, i), new byte[] {1});
         }
@@ -99,7 +99,7 @@ class RangeCacheTest {
     }
 
     @Test
-    void forgetsWhatIsDeletedAsARange() {
+    void invalidatesDeletedRanges() {
         for (int version = 0; version < 6; version++) {
             write(key(version, 1), new byte[] {1});
             assertEquals(1, walk(version, true).size());
@@ -133,7 +133,7 @@ class RangeCacheTest {
 
     /** A collection that is written and not read must not cost its writers for good. */
     @Test
-    void letsGoOfWhatIsWrittenAndNotRead() {
+    void evictsRangesThatAreWrittenButNotRead() {
         write(key(1, 0), new byte[] {1});
         walk(1, true);
         for (int i = 1; i < 10_000; i++) {
@@ -144,7 +144,7 @@ class RangeCacheTest {
     }
 
     @Test
-    void letsGoOfCollectionsOfWhichNothingIsLeft() {
+    void releasesEmptyCollections() {
         for (int version = 0; version < 200; version++) {
             write(key(version, 1), new byte[] {1});
             walk(version, true);
@@ -165,7 +165,7 @@ class RangeCacheTest {
     }
 
     @Test
-    void drawsFromAllRowsOnceItHasReadThem() {
+    void samplesFromAllRowsOnceTheyAreCached() {
         int count = 1500;
         for (int i = 0; i < count; i++) {
             write(key(1, i * i), new byte[] {1});
@@ -191,7 +191,7 @@ class RangeCacheTest {
     }
 
     @Test
-    void drawsNothingFromMoreThanItMayKeep() {
+    void doesNotSampleACollectionTooLargeToCache() {
         write(key(1, 1), new byte[] {1});
         for (int i = 0; i < 10; i++) {
             assertNull(draw(1 << 20, new Random(i)));
@@ -201,7 +201,7 @@ class RangeCacheTest {
 
     /** Rows are drawn ahead: what has gone since is not among them, and in the end each has come. */
     @Test
-    void drawsOnlyRowsThatAreThereUntilNoneIsLeft() {
+    void samplesOnlyExistingRowsUntilNoneIsLeft() {
         Random random = new Random(3);
         for (int i = 0; i < 3000; i++) {
             write(key(1, i), new byte[] {1});

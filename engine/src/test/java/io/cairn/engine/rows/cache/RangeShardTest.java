@@ -9,7 +9,7 @@ class RangeShardTest {
     private static final byte[] LEAST = key(0);
 
     @Test
-    void aRangeBelowAKeyEndsThereAtMost() {
+    void endBelowNeverExceedsTheKey() {
         RangeShard shard = new RangeShard(new RangeCache(1 << 20));
         assertArrayEquals(LEAST, shard.endBelow(1, key(5), LEAST));
         // Comes after the reader found nothing known before the key.

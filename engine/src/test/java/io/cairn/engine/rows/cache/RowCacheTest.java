@@ -90,7 +90,7 @@ class RowCacheTest {
     }
 
     @Test
-    void fillsOnlyIfNothingWasWrittenMeanwhile() {
+    void fillsOnlyWithoutAConcurrentWrite() {
         int stamp = cache.stamp(hash(1, "a"));
         cache.fill(hash(1, "a"), 1, bytes("a"), null, stamp);
         assertSame(RowChanges.DELETED, raw(1, "a"));
@@ -107,7 +107,7 @@ class RowCacheTest {
     }
 
     @Test
-    void isRefilledWithWhatItLacks() {
+    void refillAddsOnlyMissingRows() {
         put(1, "known", "row");
         assertTrue(cache.refill(
                 List.of(row("known"), row("other"), new RowCache.Row(hash(1, "gone"), 1, bytes("gone"), null))));
@@ -134,7 +134,7 @@ class RowCacheTest {
     }
 
     @Test
-    void fillsNothingOldAfterItLetGoOfWhatReplacedIt() {
+    void rejectsAStaleFillAfterTheNewerRowIsEvicted() {
         int hash = hash(1, "a");
         int stamp = cache.stamp(hash);
         fill("a", "old"); // another reader was first
@@ -163,14 +163,14 @@ class RowCacheTest {
     }
 
     @Test
-    void letsGoOfARowThatHasBecomeTooLarge() {
+    void evictsARowThatHasBecomeTooLarge() {
         put(1, "a", "row");
         write(cache, 1, bytes("a"), new byte[RowLog.RECORD_MAX]);
         assertSame(RowCache.MISS, raw(1, "a"));
     }
 
     @Test
-    void staysWithinItsBoundsAndRightWhileItEvicts() {
+    void staysBoundedAndCorrectWhileItEvicts() {
         Random random = new Random(9);
         Map<String, byte[]> model = new HashMap<>();
         int found = 0;
@@ -197,7 +197,7 @@ class RowCacheTest {
 
     /** Others take memory outside the heap, too; a cache that could not grow would end all writes. */
     @Test
-    void staysAsLargeAsItIsWhereThereIsNoMoreMemory() {
+    void stopsGrowingWhenMemoryIsExhausted() {
         AtomicInteger left = new AtomicInteger(5 << 19);
         CacheMemory little = new CacheMemory(16 << 20, bytes -> {
             if (left.get() < bytes) {
@@ -276,7 +276,7 @@ class RowCacheTest {
 
     /** Beside rows of another version whose hashes crowd in one half, so that tables of the index have not split equally often. */
     @Test
-    void drawsFromAllRowsOfAVersionThatItHas() {
+    void samplesUniformlyFromACompleteVersion() {
         int count = 20_000;
         RowCache elements = rows(32 << 20).of(RowCache.Kind.ELEMENTS);
         batch.begins(1);
@@ -304,7 +304,7 @@ class RowCacheTest {
     }
 
     @Test
-    void keepsNothingOfElementsThatWentFromAVersionThatItHas() {
+    void keepsNoEntryForDeletedElementsOfACompleteVersion() {
         RowCache elements = cached.of(RowCache.Kind.ELEMENTS);
         batch.begins(1);
         batch.putNew(Family.ROWS, element(1, 7), bytes("row"));

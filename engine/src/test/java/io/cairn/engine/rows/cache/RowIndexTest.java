@@ -63,7 +63,7 @@ class RowIndexTest {
 
     /** Others take memory outside the heap, too. */
     @Test
-    void letsGoOfRecordsWhereThereIsNoMemoryToGrow() {
+    void evictsRecordsIfThereIsNoMemoryToGrow() {
         CacheMemory little = new CacheMemory(64 << 20, bytes -> {
             if (bytes > 1 << 20) {
                 throw new OutOfMemoryError("no more");

@@ -177,7 +177,7 @@ class RewriteTest {
     }
 
     @Test
-    void recompressesUnderWritesOnlyFilesThatHaveLasted() {
+    void recompressesOnlyLongLivedFilesUnderWrites() {
         long bytes = put(store, IntStream.range(0, DOCUMENTS), RewriteTest::json);
         store.flush();
         busy(9, 60_000);
@@ -201,7 +201,7 @@ class RewriteTest {
     // ---- small files
 
     @Test
-    void mergesSmallFilesThatDoNotOverlap() {
+    void compactsSmallFilesThatDoNotOverlap() {
         for (int i = 0; i < 12; i++) {
             put(store, IntStream.of(i), RewriteTest::noise);
             store.compact();

@@ -80,7 +80,7 @@ class RocksBlobsTest extends RowStoreContract {
 
     /** Else a disk that is full, so that nothing more is written, would stay full. */
     @Test
-    void givesBackWhatDeletedRowsTookWhenAsked() throws IOException {
+    void reclaimsSpaceOfDeletedRowsOnRequest() throws IOException {
         for (int i = 0; i < 20; i++) {
             byte[] key = bytes("k" + i);
             write(batch -> batch.put(Family.SCORES, key, noise(1)));
@@ -99,7 +99,7 @@ class RocksBlobsTest extends RowStoreContract {
 
     /** Whatever waits or lies in memtables behind a value is bounded, so a long one goes to disk at once. */
     @Test
-    void flushesALongValueWithoutBeingAsked() throws IOException {
+    void flushesALongValueAutomatically() throws IOException {
         write(batch -> batch.put(Family.ROWS, bytes("k"), noise(1)));
         store.flush();
         assertEquals(0, store.stats().get("memtable_bytes") >> 20);
@@ -108,7 +108,7 @@ class RocksBlobsTest extends RowStoreContract {
     }
 
     @Test
-    void refusesAStoreThatLacksAFileOfLongValues() throws IOException {
+    void refusesAStoreWithAMissingBlobFile() throws IOException {
         write(batch -> batch.put(Family.ROWS, bytes("k"), noise(1)));
         store.flush();
         store.close();

@@ -91,7 +91,7 @@ class RocksRowStoreTest extends RowStoreContract {
     }
 
     @Test
-    void knowsWhatIsNotThereOnceItsCachesAreRefilled() {
+    void answersNegativeLookupsFromRefilledCaches() {
         put(1, "k", "of version 7");
         write(batch -> {
             for (int i = 0; i < 2_000; i += 2) {
@@ -116,7 +116,7 @@ class RocksRowStoreTest extends RowStoreContract {
 
     /** Caches take none of these, and the heap may have no place for many of them. */
     @Test
-    void refillsItsCachesBesideLongRows() {
+    void refillsItsCachesDespiteLongRows() {
         String row = "long ".repeat(100_000);
         put(1, "k", row);
         put(1, "of version 7", "short");
@@ -133,7 +133,7 @@ class RocksRowStoreTest extends RowStoreContract {
     }
 
     @Test
-    void knowsWhatIsDurable() {
+    void tracksWhichRowsAreDurable() {
         write(batch -> batch.put(Family.SYSTEM, bytes("applied"), bytes("1")));
         assertNull(store.persisted(Family.SYSTEM, bytes("applied")));
         store.flush();
@@ -148,7 +148,7 @@ class RocksRowStoreTest extends RowStoreContract {
 
     /** What waits for merges when the server ends would wait for as long as they last; the rows still have to be flushed then. */
     @Test
-    void mergesNothingMoreOnceMergesHaveToEndButStillFlushes() {
+    void stillFlushesAfterCompactionsAreCancelled() {
         write(batch -> batch.put(Family.ROWS, row(7, 1), bytes("deleted")));
         store.flush();
         write(batch -> batch.delete(Family.ROWS, row(7, 1)));
@@ -168,7 +168,7 @@ class RocksRowStoreTest extends RowStoreContract {
 
     /** The files that go may be those with the first deletion, and a crash may come before the others are merged. */
     @Test
-    void deletesAReclaimedRangeDurablyBeforeAnyMerge() {
+    void deletesAReclaimedRangeDurablyBeforeAnyCompaction() {
         write(batch -> batch.put(Family.ROWS, row(7, 1), bytes("reclaimed")));
         write(batch -> batch.put(Family.ROWS, row(8, 1), bytes("in the same file")));
         store.cancelCompactions();
@@ -180,7 +180,7 @@ class RocksRowStoreTest extends RowStoreContract {
     }
 
     @Test
-    void keepsNoRangesOfAVersionThatHasEnded() {
+    void dropsCachedRangesOfADeletedVersion() {
         write(batch -> {
             for (int i = 0; i < 100; i++) {
                 batch.put(Family.ROWS, row(7, i), new byte[0]);
@@ -206,7 +206,7 @@ class RocksRowStoreTest extends RowStoreContract {
     }
 
     @Test
-    void saysThatMemoryCannotTellUntilTheDiskWasRead() {
+    void memoryOnlyReadsWouldBlockUntilRowsAreCached() {
         byte[] key = row(7, 1);
         byte[] member = row(7, 2);
         write(batch -> {
@@ -349,7 +349,7 @@ class RocksRowStoreTest extends RowStoreContract {
 
     /** As on a machine whose processors others keep busy: merges are due, and never get to run. */
     @Test
-    void makesCheckpointsWhileNothingIsMerged() {
+    void createsCheckpointsWhileNoCompactionRuns() {
         String early = "level0_file_num_compaction_trigger=2;level0_slowdown_writes_trigger=4";
         int threads = RocksOptions.small().backgroundJobs();
         Env processes = Env.getDefault();
@@ -380,7 +380,7 @@ class RocksRowStoreTest extends RowStoreContract {
     // ---- options
 
     @Test
-    void takesOptionsInRocksDbsWords() {
+    void acceptsRocksDbOptionStrings() {
         RocksOptions small = RocksOptions.small();
         RocksOptions tuned = withWords(small, "level0_file_num_compaction_trigger=8; ttl=60", "max_subcompactions=2");
         try (RocksRowStore opened = RocksRowStore.open(directory.resolve("tuned"), tuned)) {
@@ -395,7 +395,7 @@ class RocksRowStoreTest extends RowStoreContract {
 
     /** RocksDB writes a file with each change of its options, which would fail there. */
     @Test
-    void changesNoOptionsWhereNothingIsFree() throws IOException {
+    void changesNoOptionsOnAFullDisk() throws IOException {
         Path rows = directory.resolve("full");
         try (RocksRowStore opened = RocksRowStore.open(rows, RocksOptions.small())) {
             Set<String> before = optionFiles(rows);
@@ -431,7 +431,7 @@ class RocksRowStoreTest extends RowStoreContract {
 
     /** Whole files are deleted, and with them what had deleted rows of a file that goes on beyond the range. */
     @Test
-    void bringsNoDeletedRowsBack() {
+    void doesNotResurrectDeletedRows() {
         RocksOptions small = RocksOptions.small();
         RocksOptions smallFiles = new RocksOptions(
                 small.blockCacheBytes(),

@@ -24,7 +24,7 @@ class MemoryRowStoreTest extends RowStoreContract {
     }
 
     @Test
-    void accountsForWhatItHolds() {
+    void accountsForItsMemoryUsage() {
         for (int i = 0; i < 1000; i++) {
             put(1, "key" + i, "some value");
         }
@@ -40,7 +40,7 @@ class MemoryRowStoreTest extends RowStoreContract {
     }
 
     @Test
-    void drawsTheRowsOfOneCollectionUniformly() {
+    void samplesTheRowsOfOneCollectionUniformly() {
         int rows = 3000; // enough for several segments of the hash index
         write(batch -> {
             for (int i = 0; i < 2 * rows; i++) {

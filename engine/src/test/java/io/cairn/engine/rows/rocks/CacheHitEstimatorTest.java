@@ -24,7 +24,7 @@ class CacheHitEstimatorTest {
     }
 
     @Test
-    void isAskedSeldomWhileItHardlyEverKnowsAndAlwaysOnceItDoes() {
+    void probesRarelyAtALowHitRateAndAlwaysAtAHighOne() {
         assertEquals(10_000, asked(10_000, true));
         assertTrue(asked(10_000, false) < 2_000);
         assertEquals(1_000, asked(16_000, false));
@@ -33,7 +33,7 @@ class CacheHitEstimatorTest {
     }
 
     @Test
-    void oneRowInTenIsWorthIt() {
+    void keepsProbingAtAHitRateOfTenPercent() {
         asked(10_000, false);
         Random chance = new Random(1);
         IntStream.range(0, 100_000)

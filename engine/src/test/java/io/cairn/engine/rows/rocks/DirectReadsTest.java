@@ -19,7 +19,7 @@ class DirectReadsTest {
     Path directory;
 
     @Test
-    void areChosenWhereTheRowsAreLargerThanMemory() throws Exception {
+    void areChosenIfTheDataExceedsMemory() throws Exception {
         Files.write(directory.resolve("1.sst"), new byte[4096]);
         Files.write(directory.resolve("2.blob"), new byte[4096]);
         Files.write(directory.resolve("LOG"), new byte[4096]);
@@ -29,7 +29,7 @@ class DirectReadsTest {
     }
 
     @Test
-    void findWhatWasWrittenWithoutThem() {
+    void readDataWrittenWithBufferedIo() {
         byte[] key = "row".getBytes(StandardCharsets.UTF_8);
         RocksOptions small = RocksOptions.small();
         try (RocksRowStore store = RocksRowStore.open(directory, small)) {

@@ -18,7 +18,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void itsPartsAreTheWholeOnSmallAndLargeMachines() {
+    void partsAddUpToTheBudgetOnSmallAndLargeMachines() {
         for (long mebibytes : new long[] {512, 1024, 4096, 65_536}) {
             long bytes = mebibytes * MIB;
             long heap = (bytes - 128 * MIB) / 100 * 30;
@@ -64,14 +64,14 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void leavesAQuarterOfTheMachineToOthers() {
+    void leavesAQuarterOfTheMachineToOtherProcesses() {
         MemoryBudget budget = MemoryBudget.of(0, machine(8192), 2048 * MIB);
         assertEquals(6144 * MIB, budget.bytes());
         assertTrue(sum(budget) <= budget.bytes(), budget.toString());
     }
 
     @Test
-    void refusesWhatCannotFit() {
+    void refusesABudgetThatCannotFit() {
         IllegalArgumentException tooMuch = assertThrows(
                 IllegalArgumentException.class, () -> MemoryBudget.of(2048 * MIB, machine(1024), 256 * MIB));
         assertTrue(String.valueOf(tooMuch.getMessage()).contains("has 1024 MB"), tooMuch.getMessage());

@@ -102,7 +102,7 @@ class ReadAheadTest {
     }
 
     @Test
-    void staysInFrontOfWhoReadsOn() throws InterruptedException {
+    void staysAheadOfASequentialReader() throws InterruptedException {
         miss(1, 5, 1_000_000);
         miss(1, 7, 1_000_000);
         assertEquals("1: 7 " + FIRST, walked());
@@ -127,7 +127,7 @@ class ReadAheadTest {
     }
 
     @Test
-    void goesBackwardToo() throws InterruptedException {
+    void readsAheadInReverseToo() throws InterruptedException {
         miss(1, 1000, 0);
         miss(1, 1001, 0);
         miss(1, 999, 0);

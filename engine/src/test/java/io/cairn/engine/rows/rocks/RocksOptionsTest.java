@@ -12,7 +12,7 @@ class RocksOptionsTest {
 
     /** With direct reads what is read ahead is memory of the process, for each of the files that a load leaves to be merged. */
     @Test
-    void mergingManyFilesTakesLessThanTheCacheOfBlocks() {
+    void compactionReadaheadNeedsLessMemoryThanTheBlockCache() {
         for (long mebibytes : new long[] {256, 1024, 16_384}) {
             long bytes = mebibytes << 20;
             MemoryBudget budget = MemoryBudget.of(0, new MachineMemory(bytes, bytes), bytes / 10);

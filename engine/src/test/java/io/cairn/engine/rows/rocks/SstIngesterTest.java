@@ -123,7 +123,7 @@ class SstIngesterTest {
     /** The first file, the second; then none is taken in, or one. */
     @ParameterizedTest
     @CsvSource({"window-rows.sst, 1", "window-scores.sst, 1", "run-3.sst, 2", "run-4.sst, 2"})
-    void aStartAndACopyFindAWholeWindow(String file, int memtable) throws IOException {
+    void restartAndCopySeeAFlushAtomically(String file, int memtable) throws IOException {
         failAt(file);
         requireWindow(2, store);
         Path copy = directory.resolve("copy");
@@ -144,7 +144,7 @@ class SstIngesterTest {
     }
 
     @Test
-    void aStoreThatHasLostAFileOfItsNoteIsRefused() throws IOException {
+    void refusesAStoreThatLacksAFileOfAnInterruptedFlush() throws IOException {
         failAt("run-3.sst");
         store.close();
         Path aside = Files.move(rows.resolve("window-scores.sst"), directory.resolve("aside"));
@@ -156,7 +156,7 @@ class SstIngesterTest {
     }
 
     @Test
-    void checkpointsHaveWholeWindowsWhileOthersAreFlushed() throws InterruptedException {
+    void checkpointsContainOnlyCompleteFlushes() throws InterruptedException {
         AtomicBoolean ends = new AtomicBoolean();
         Thread writer = new Thread(() -> {
             for (int memtable = 3; !ends.get(); memtable++) {
@@ -192,7 +192,7 @@ class SstIngesterTest {
 
     /** A tiny file that overlaps no other would be ingested into the last level, and stay there. */
     @Test
-    void rowsThatCameAndWentDoNotCountTowardsAFile() {
+    void rowsDeletedBeforeTheFlushDoNotCountTowardsFileSize() {
         store.flush();
         for (int i = 0; i < 1000; i++) {
             byte[] key = Arrays.copyOf(key(ROWS + i), 200);
@@ -212,7 +212,7 @@ class SstIngesterTest {
     }
 
     @Test
-    void theLogIsAskedToBeDurableBeforeRowsAre() {
+    void walIsSyncedBeforeRowsBecomeDurable() {
         List<byte[]> durable = new ArrayList<>();
         store.beforeFlush(() -> durable.add(store.persisted(Family.SYSTEM, STATE)));
         store.flush();

@@ -44,7 +44,7 @@ class CanonicalIntegerTest {
     }
 
     @Test
-    void refusesBytesThatAreNoDigits() {
+    void refusesNonDigitBytes() {
         assertFalse(CanonicalInteger.isCanonical(new byte[] {'1', 0}));
         assertFalse(CanonicalInteger.isCanonical(new byte[] {(byte) 0x80}));
     }

@@ -16,7 +16,7 @@ class MemberHashTest {
     }
 
     @Test
-    void hashesASliceAsTheBytesAlone() {
+    void hashesASliceLikeACopyOfItsBytes() {
         byte[] framed = "<<a member of some length>>".getBytes(StandardCharsets.US_ASCII);
         byte[] alone = "a member of some length".getBytes(StandardCharsets.US_ASCII);
         assertEquals(MemberHash.of(alone), MemberHash.of(framed, 2, framed.length - 2));

@@ -467,7 +467,7 @@ public class StreamsModelTest extends CollectionModelTest<StreamsModelTest.Model
     }
 
     @Test
-    void refusesClaimsToWhatIsNotPending() {
+    void refusesAConsumerEntryThatIsNotPending() {
         try (Workbench bench = new Workbench(openStore(), Limits.DEFAULT)) {
             RowBatch rowBatch = bench.store.newBatch();
             StreamLoader loader = new StreamLoader(-1, rowBatch, 1);
@@ -482,7 +482,7 @@ public class StreamsModelTest extends CollectionModelTest<StreamsModelTest.Model
     }
 
     @Test
-    void aStreamWithoutEntriesStays() {
+    void emptyStreamIsKept() {
         try (Workbench bench = new Workbench(openStore(), Limits.DEFAULT)) {
             byte[] key = bytes("k");
             StoredStream stream = open(bench, key);

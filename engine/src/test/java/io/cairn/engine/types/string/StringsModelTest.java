@@ -206,7 +206,7 @@ public class StringsModelTest {
     }
 
     @Test
-    void keepsAGapOutOfTheStore() throws IOException {
+    void storesNoChunksForASparseGap() throws IOException {
         RowStore store = openStore();
         try (Workbench bench = new Workbench(store, Limits.DEFAULT)) {
             byte[] key = bytes("sparse");
@@ -252,7 +252,7 @@ public class StringsModelTest {
     }
 
     @Test
-    void changesOnlyTheChunksConcerned() throws IOException {
+    void changesOnlyTheAffectedChunks() throws IOException {
         RowStore store = openStore();
         try (Workbench bench = new Workbench(store, Limits.DEFAULT)) {
             byte[] key = bytes("large");

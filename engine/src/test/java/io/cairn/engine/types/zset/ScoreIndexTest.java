@@ -142,7 +142,7 @@ public class ScoreIndexTest {
 
     /** So many that nodes go whose own nodes have gone in the same command. */
     @Test
-    void mostMembersOfALargeSetGoAtOnce() throws IOException {
+    void removesMostMembersOfALargeSetInOneCommand() throws IOException {
         try (Workbench bench = new Workbench(openStore(), Limits.DEFAULT)) {
             SortedSetEdit edit = edit(bench);
             for (int i = 0; i < 230_000; i++) {

@@ -74,7 +74,7 @@ class ScoreLabelsTest {
 
     /** Each member comes between the two before it: after some forty of them there is no label left. */
     @Test
-    void labelsAnewWhereNoLabelIsLeft() throws IOException {
+    void relabelsWhenNoLabelIsLeft() throws IOException {
         try (Workbench bench = new Workbench(openStore(), Limits.DEFAULT)) {
             NavigableSet<String> expected = new TreeSet<>();
             for (int round = 0; round < 8; round++) {
@@ -144,7 +144,7 @@ class ScoreLabelsTest {
     }
 
     @Test
-    void refusesToLoadInDisorderWhatItDoesNotRemember() {
+    void refusesUnorderedInputBeyondItsMemoryLimit() {
         LoadedLabels labels = new LoadedLabels(1, 4L * HEAD.length());
         byte[] first = labels.key(0, bytes(member(500)));
         assertEquals(text(first), text(labels.key(-0.0, bytes(member(500)))));

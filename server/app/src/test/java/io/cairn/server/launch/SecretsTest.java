@@ -40,7 +40,7 @@ class SecretsTest {
     }
 
     @Test
-    void hiddenArgumentsStandWhereTheyWereGiven() {
+    void hiddenArgumentsKeepTheirPositions() {
         assertArguments("--port 1", "--port 1");
         assertArguments("--port (hidden)", "--port (hidden)");
         assertArguments(

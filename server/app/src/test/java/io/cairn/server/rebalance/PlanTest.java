@@ -67,7 +67,7 @@ class PlanTest {
     }
 
     @Test
-    void evensOutAClusterWithoutKeysBySlots() {
+    void balancesAnEmptyClusterBySlotCount() {
         List<Node> nodes =
                 List.of(new Node("a", slots(0, SlotRanges.SLOTS), false), new Node("b", new BitSet(), false));
         List<Node> even = after(nodes, Plan.of(nodes, loads(0), THRESHOLD));
@@ -75,7 +75,7 @@ class PlanTest {
     }
 
     @Test
-    void leavesAloneWhatDiffersLittle() {
+    void ignoresImbalanceBelowTheThreshold() {
         List<Node> nodes =
                 List.of(new Node("a", slots(0, 8250), false), new Node("b", slots(8250, SlotRanges.SLOTS), false));
         assertEquals(List.of(), Plan.of(nodes, loads(7), THRESHOLD));
@@ -96,7 +96,7 @@ class PlanTest {
 
     /** That would cost time, and even out nothing. */
     @Test
-    void movesNoSlotsWithoutKeysWhereOthersHaveThem() {
+    void movesNoEmptySlotsIfOthersHaveKeys() {
         long[] loads = loads(0);
         loads[0] = 1_000;
         List<Node> nodes =

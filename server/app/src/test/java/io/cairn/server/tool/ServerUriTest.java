@@ -25,7 +25,7 @@ class ServerUriTest {
     }
 
     @Test
-    void theLaterOfUriAndOptionCounts() {
+    void theLaterOfUriAndOptionWins() {
         assertEquals("a:2", name("-u", "redis://a:1", "-p", "2"));
         assertEquals("a:1", name("-p", "2", "-u", "redis://a:1"));
         assertEquals("a:2", name("-p", "2", "-u", "redis://a"));

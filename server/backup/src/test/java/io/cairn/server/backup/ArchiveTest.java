@@ -94,7 +94,7 @@ final class ArchiveTest {
 
     /** Extra base backups do not shorten the retention period. */
     @Test
-    void pruningKeepsAsManyAsAskedForAndWhatIsYoung() throws IOException {
+    void pruningKeepsTheRequestedCountAndRecentBackups() throws IOException {
         for (int i = 0; i < 5; i++) {
             sample.standalone(TAKEN + i);
         }
@@ -107,7 +107,7 @@ final class ArchiveTest {
 
     /** The first data file is a pipe, so that the prune happens in the middle of the verification. */
     @Test
-    void whatIsPrunedMeanwhileIsNoFault() throws Exception {
+    void concurrentPruneDoesNotFailVerification() throws Exception {
         Manifest.RowFile first = new Manifest.RowFile("OPTIONS-1", Sums.of("first"), 5);
         Manifest.RowFile second = new Manifest.RowFile("OPTIONS-2", Sums.of("second"), 6);
         sample.standalone(TAKEN, first, second);
@@ -131,7 +131,7 @@ final class ArchiveTest {
     }
 
     @Test
-    void aFileThatCannotBePutTakesNoRoom() throws IOException {
+    void failedUploadLeavesNoPartialFile() throws IOException {
         ArchiveDestination destination = new ArchiveDestination(archive.storage());
         assertThrows(IOException.class, () -> destination.put(dir, Archive.rowsName(Sums.of("rows")), () -> true));
         assertEquals(List.of(), archive.unfinishedRowFiles());
@@ -155,7 +155,7 @@ final class ArchiveTest {
 
     /** A WAL that was rewound to before its last base backup does not continue that backup. */
     @Test
-    void aLogThatWentAnotherWayThanItsBaseIsAnotherHistory() throws IOException {
+    void walRewoundToBeforeItsBaseBackupIsANewHistory() throws IOException {
         Manifest base = sample.first("history", 1000, 0, TAKEN);
         Progress progress = Progress.from("there", "history", 900, "id").with(base);
         LogIdentity cutBefore = LogIdentity.of("id").continuedAs("next", 950);
@@ -179,7 +179,7 @@ final class ArchiveTest {
 
     /** The files of an interrupted restore count as free space, or it could never be resumed. */
     @Test
-    void restoresOnlyWhereThereIsRoom() throws IOException {
+    void restoreRequiresEnoughFreeSpace() throws IOException {
         long usable = Files.getFileStore(dir).getUsableSpace();
         sample.standalone(TAKEN, new Manifest.RowFile("000001.sst", "abc", usable + 500 * GIB));
         sample.write("rows/abc", "");

@@ -92,7 +92,7 @@ class DoublesTest {
                 "", " 1", "1 ", "nan", "-nan", "nan(1)", "abc", "1e", "0x", "e5", "1,5", "--1", "+", ".", "1e400",
                 "-1e400", "1e-400", "infinit", "1\0", "1d", "1f", "0x1p", "\u00b2"
             })
-    void refusesWhatIsNoNumber(String text) {
+    void refusesNonNumericInput(String text) {
         assertThrows(CommandException.class, () -> Doubles.parse(bytes(text)));
         assertTrue(Double.isNaN(Doubles.parseOrNan(bytes(text))));
     }

@@ -65,7 +65,7 @@ class ElementScanTest {
     }
 
     @Test
-    void takesTheLastOfAnOptionThatIsRepeated() {
+    void lastOfARepeatedOptionWins() {
         ElementScan scan = ElementScan.options(
                 call("hscan", "h", "0", "COUNT", "5", "match", "a*", "Count", "7", "MATCH", "b*"), 3);
         assertEquals(7, scan.count());

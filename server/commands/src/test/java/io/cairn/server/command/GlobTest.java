@@ -62,7 +62,7 @@ class GlobTest {
     }
 
     @Test
-    void matchesTheEmptyTextByTheEmptyPatternAlone() {
+    void onlyTheEmptyPatternMatchesTheEmptyString() {
         assertEquals(true, glob("").matches(new byte[0]));
         assertEquals(false, glob("*").matches(new byte[0]));
         assertEquals(false, glob("**").matches(new byte[0]));
@@ -75,7 +75,7 @@ class GlobTest {
     }
 
     @Test
-    void knowsWhatEveryMatchBeginsWith() {
+    void extractsTheLiteralPrefix() {
         assertEquals("key:", new String(glob("key:*").prefix(), StandardCharsets.ISO_8859_1));
         assertEquals("a*b", new String(glob("a\\*b?").prefix(), StandardCharsets.ISO_8859_1));
         assertEquals("", new String(glob("[k]ey").prefix(), StandardCharsets.ISO_8859_1));
@@ -83,7 +83,7 @@ class GlobTest {
     }
 
     @Test
-    void takesNoTimeForManyStars() {
+    void manyStarsDoNotCauseExponentialMatching() {
         byte[] text = bytes("a".repeat(10_000));
         assertEquals(false, glob("a*".repeat(2000) + "b").matches(text));
     }

@@ -60,7 +60,7 @@ class LongDoubleTest {
                 "-1e99999999999",
                 "1e-5000"
             })
-    void refusesWhatIsNoNumber(String text) {
+    void refusesNonNumericInput(String text) {
         CommandException e = assertThrows(CommandException.class, () -> sum("1", text));
         assertEquals("ERR value is not a valid float", e.reply());
     }

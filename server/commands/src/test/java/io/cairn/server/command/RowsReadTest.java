@@ -62,7 +62,7 @@ class RowsReadTest {
     }
 
     @Test
-    void readsOnlyKeysThatBeginAsThePatternDoes() throws IOException {
+    void readsOnlyKeysWithThePrefixOfThePattern() throws IOException {
         try (Node node = new Node(counted(RowStore.class, new MemoryRowStore()), directory, () -> 1, new Random(1))) {
             for (int i = 0; i < 5000; i++) {
                 node.call("SET", "key:" + i, "value");

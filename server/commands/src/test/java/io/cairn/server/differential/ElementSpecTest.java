@@ -106,7 +106,7 @@ final class ElementSpecTest {
     }
 
     @Test
-    void elementsAreThoseOfOneKey() {
+    void refusesElementsOnACommandWithSeveralKeys() {
         Command ofTwo = Command.of("two", 3, call -> Reply.OK)
                 .flags(Flag.READONLY)
                 .keys(KeySpec.range(1, 2, 1, KeySpec.Access.RO))

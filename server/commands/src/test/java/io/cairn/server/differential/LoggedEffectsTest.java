@@ -33,7 +33,7 @@ final class LoggedEffectsTest {
     }
 
     @Test
-    void entriesOfStreamsWereDeliveredWhenThePrimarySays() throws IOException {
+    void replicaUsesThePrimarysStreamDeliveryTimes() throws IOException {
         try (Node primary = node("primary", NOW);
                 Node replica = node("replica", NOW - 5000)) {
             call(primary, "xadd stream 1-1 field value");
@@ -51,7 +51,7 @@ final class LoggedEffectsTest {
     }
 
     @Test
-    void whatIsSortedByEqualTextsIsStoredInOneOrder() throws IOException {
+    void sortStoreWithEqualWeightsIsDeterministic() throws IOException {
         try (Node primary = node("primary", NOW)) {
             call(primary, "sadd set c a b");
             call(primary, "set weight:b x");
@@ -94,7 +94,7 @@ final class LoggedEffectsTest {
     }
 
     @Test
-    void placesThatAreStoredAreLoggedAsScores() throws IOException {
+    void storedGeoResultsAreLoggedAsScores() throws IOException {
         try (Node primary = node("primary", NOW)) {
             call(primary, "geoadd places 13.361389 38.115556 Palermo 15.087269 37.502669 Catania");
             long before = primary.position();
@@ -116,7 +116,7 @@ final class LoggedEffectsTest {
 
     /** Which members lie between two others is up to the layout, unless all have one score. */
     @Test
-    void membersBetweenOthersAreRemovedAndStoredAlikeInAnyLayout() throws IOException {
+    void lexRangesAreRemovedAndStoredAlikeInAnyEncoding() throws IOException {
         String large = "x".repeat(100);
         try (Node primary = node("primary", NOW);
                 Node replica = node("replica", NOW)) {
@@ -134,7 +134,7 @@ final class LoggedEffectsTest {
     }
 
     @Test
-    void membersBetweenOthersAreLoggedByNameUnlessAllHaveOneScore() throws IOException {
+    void lexRangesAreLoggedByMemberUnlessAllScoresAreEqual() throws IOException {
         try (Node primary = node("primary", NOW)) {
             call(primary, "zadd mixed 1 b 2 a 3 d 4 c");
             call(primary, "zadd equal 0 a 0 b 0 c -0 d");

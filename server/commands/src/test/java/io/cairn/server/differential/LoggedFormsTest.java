@@ -73,7 +73,7 @@ final class LoggedFormsTest {
 
     /** In which order members come for which BY finds the same is up to the server that holds the set. */
     @Test
-    void membersInNoCertainOrderAreLoggedAsTheListThatTheyBecome() throws IOException {
+    void sortStoreWithUndefinedOrderIsLoggedAsItsResult() throws IOException {
         try (Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, new Random(1))) {
             call(node, "SADD s b a");
             for (List<String> expected : List.of(List.of("rpush"), List.of("del", "rpush"))) {

@@ -74,7 +74,7 @@ class ReplyEncoderTest {
     }
 
     @Test
-    void splitsManySmallRepliesIntoPieces() {
+    void splitsManySmallRepliesIntoChunks() {
         Reply many = Reply.array(Collections.nCopies(50_000, Reply.bulk("0123456789")));
         ReplyBuffer out = new ReplyBuffer(new byte[16]);
         ReplyEncoder.write(out, many, 2);
@@ -107,7 +107,7 @@ class ReplyEncoderTest {
     }
 
     @Test
-    void whatAnotherBufferHasIsAppended() {
+    void appendsTheContentsOfAnotherBuffer() {
         ReplyBuffer out = new ReplyBuffer(new byte[16]);
         ReplyBuffer other = new ReplyBuffer(new byte[1]);
         out.put('a');

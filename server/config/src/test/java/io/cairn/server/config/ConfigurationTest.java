@@ -84,7 +84,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void standardInputComesBehindTheFileAndBeforeOptions(@TempDir Path directory) throws IOException {
+    void standardInputAppliesAfterTheFileAndBeforeOptions(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("cairn.conf");
         Files.writeString(file, "timeout 1\nport 1\nmaxclients 1\n");
         InputStream before = System.in;
@@ -106,7 +106,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void saysWhatIsWrongInAFile(@TempDir Path directory) throws IOException {
+    void reportsErrorsInAFile(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("cairn.conf");
         Files.writeString(file, "port 1\nfoo bar\n");
         String text = message(
@@ -153,7 +153,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void takesAllMemorySizesThatRedisTakes() {
+    void acceptsAllMemorySizesThatRedisAccepts() {
         for (String bytes : new String[] {"9223372036854775807", "00000000000000000000001kb"}) {
             configuration.set(List.of(new Configuration.Change("maxmemory", bytes)));
         }
@@ -162,7 +162,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void refusesChangesWithRedissWords() {
+    void refusesChangesWithTheErrorsOfRedis() {
         assertEquals("Unknown option or number of arguments for CONFIG SET - 'foo'", refusal("foo", "1"));
         assertEquals(
                 "CONFIG SET failed (possibly related to argument 'databases') - can't set immutable config",
@@ -181,7 +181,7 @@ class ConfigurationTest {
 
     /** Both stand in lines of {@code nodes.conf}, between spaces and commas. */
     @Test
-    void refusesAddressesThatNoNodeCanKeep() {
+    void refusesAddressesThatNodesConfCannotStore() {
         for (String wrong : List.of("north ridge", "north,ridge", "north\nridge", "n".repeat(256))) {
             refusal("cluster-announce-hostname", wrong);
             refusal("cluster-announce-ip", wrong);
@@ -191,7 +191,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void changesAllOrNone() {
+    void appliesChangesAtomically() {
         List<String> told = new ArrayList<>();
         configuration.follow(Directives.TIMEOUT, told::add);
         configuration.follow(Directives.MAXCLIENTS, value -> {
@@ -207,7 +207,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void rewritesKeepingCommentsOrderAndWhatItDoesNotKnow() {
+    void rewriteKeepsCommentsOrderAndUnknownLines() {
         List<String> old = List.of("# mine", "timeout 3", "", "somebody elses line", "save 1 1", "save 2 2", "port 7");
         ConfigFile.load(configuration, "--port", "7", "--timeout", "4", "--save", "9 9", "--requirepass", "a b");
         assertEquals(
@@ -224,7 +224,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void aRewrittenFileIsReadByNobodyElseThanBefore(@TempDir Path directory) throws IOException {
+    void rewriteKeepsFilePermissions(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("cairn.conf"), "requirepass secret\n");
         for (String mode : List.of("rw-------", "rw-r-----", "rw-r--r--")) {
             Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode));
@@ -237,7 +237,7 @@ class ConfigurationTest {
 
     /** Its role stands in {@code nodes.conf}, and no start takes it from here. */
     @Test
-    void saysWhyTheFileCannotBeRewritten(@TempDir Path directory) throws IOException {
+    void reportsWhyTheFileCannotBeRewritten(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("cairn.conf"), "timeout 1\n");
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, file.toString());
@@ -257,7 +257,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void rewritesNoPrimaryOfAClusterNode() {
+    void rewriteOmitsReplicaofOnAClusterNode() {
         ConfigFile.load(configuration, "--cluster-enabled", "yes");
         configuration.note(Directives.REPLICAOF, "127.0.0.1 7000");
         assertEquals(
@@ -285,7 +285,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void rewrittenFileReadsAsTheSameWhateverTheValuesAre(@TempDir Path directory) throws IOException {
+    void rewriteRoundTripsArbitraryValues(@TempDir Path directory) throws IOException {
         String[] odd = {
             "a \"b",
             "it's",
@@ -313,7 +313,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void rewritesFilesInWhateverEncodingTheyWereRead(@TempDir Path directory) throws IOException {
+    void rewritesFilesOfAnySupportedEncoding(@TempDir Path directory) throws IOException {
         String text = "timeout 3\r\n# gr\u00FCn\r\nsave 1 1\r\n";
         for (Charset encoding : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16, StandardCharsets.ISO_8859_1)) {
             Path file = directory.resolve("cairn.conf");
@@ -329,7 +329,7 @@ class ConfigurationTest {
 
     /** The default looks the same to CONFIG GET. */
     @Test
-    void savesOnlyWhereALineOrAClientSaysSo(@TempDir Path directory) throws IOException {
+    void savePointsApplyOnlyIfSetExplicitly(@TempDir Path directory) throws IOException {
         assertEquals("3600 1 300 100 60 10000", configuration.text(Directives.SAVE));
         assertEquals(List.of(), configuration.savePoints());
         Path file = directory.resolve("cairn.conf");
@@ -355,7 +355,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void refusesPasswordsThatNobodyCouldLogInWith(@TempDir Path directory) throws IOException {
+    void refusesPasswordsThatAreNotUtf8(@TempDir Path directory) throws IOException {
         String bytes = new String(new byte[] {'a', (byte) 0xFF}, StandardCharsets.UTF_8);
         assertEquals(
                 "CONFIG SET failed (possibly related to argument 'requirepass') - the value is not in UTF-8",
@@ -369,7 +369,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void takesAPrimaryWithItsPortOrNone() {
+    void replicaofAcceptsHostAndPortOrNoOne() {
         ConfigFile.load(configuration, "--replicaof", "127.0.0.1 7001");
         assertEquals("127.0.0.1 7001", configuration.text(Directives.REPLICAOF));
         ConfigFile.load(configuration, "--slaveof", "NO", "ONE");
@@ -380,7 +380,7 @@ class ConfigurationTest {
     }
 
     @Test
-    void tellsThatACommentNeedsALineOfItsOwn(@TempDir Path directory) throws IOException {
+    void reportsThatACommentNeedsItsOwnLine(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("cairn.conf");
         for (String line :
                 List.of("port 7002 # mine", "bind 127.0.0.1 # mine", "save 60 1 # mine", "requirepass a #b")) {

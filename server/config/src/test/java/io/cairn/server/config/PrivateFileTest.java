@@ -35,7 +35,7 @@ class PrivateFileTest {
 
     /** CONFIG REWRITE comes from clients, and from each Sentinel. */
     @Test
-    void severalAtATimeAreWrittenOneAfterAnother() throws IOException {
+    void concurrentWritesAreSerialized() throws IOException {
         Path file = directory.resolve("redis.conf");
         List<CompletableFuture<Void>> writers = IntStream.range(0, 4)
                 .mapToObj(writer -> CompletableFuture.runAsync(() -> {
@@ -50,7 +50,7 @@ class PrivateFileTest {
 
     /** What members of a group may read those of another one may not. */
     @Test
-    void theGroupStays() throws IOException {
+    void preservesGroupOwnership() throws IOException {
         Path file = Files.writeString(directory.resolve("redis.conf"), "old");
         PosixFileAttributeView view = Files.getFileAttributeView(file, PosixFileAttributeView.class);
         GroupPrincipal group =
@@ -69,7 +69,7 @@ class PrivateFileTest {
     }
 
     @Test
-    void aFileThatCannotBeReplacedStaysAndNothingIsLeftBeside() throws IOException {
+    void failedReplacementKeepsTheFileAndLeavesNoTemporaryFile() throws IOException {
         Path file =
                 Files.createDirectories(directory.resolve("redis.conf/inner")).getParent();
         assertThrows(FileSystemException.class, () -> PrivateFile.replace(file, new byte[1]));

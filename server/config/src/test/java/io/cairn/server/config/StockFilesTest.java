@@ -72,7 +72,7 @@ class StockFilesTest {
     }
 
     @Test
-    void refusesWhatNobodyCanRead() {
+    void refusesInvalidEncodingAndTypographicQuotes() {
         String refusal = refusal("port 1\nrequirepass p\u00E4sse\n", StandardCharsets.ISO_8859_1);
         assertTrue(refusal.contains("line 2,") && refusal.contains("save the file as UTF-8"), refusal);
         refusal = refusal("requirepass \u201Csecret\u201D", StandardCharsets.UTF_8);
@@ -80,7 +80,7 @@ class StockFilesTest {
     }
 
     @Test
-    void includesWhatAPatternNames() throws IOException {
+    void includeExpandsGlobPatterns() throws IOException {
         Path more = Files.createDirectory(directory.resolve("more.d"));
         Files.writeString(more.resolve("2.conf"), "timeout 2\n");
         Files.writeString(more.resolve("1.conf"), "timeout 1\nport 7001\n");
@@ -92,7 +92,7 @@ class StockFilesTest {
     }
 
     @Test
-    void saysWhatHasNoEffect() throws IOException {
+    void reportsDirectivesWithoutEffect() throws IOException {
         Configuration configuration =
                 load("oom-score-adj YES\nactivedefrag yes\nloadmodule /m.so a\n", StandardCharsets.UTF_8);
         assertEquals(
@@ -104,21 +104,21 @@ class StockFilesTest {
 
     /** Of Valkey 9. */
     @Test
-    void takesTheWaysToShutDownOfLaterVersions() throws IOException {
+    void acceptsShutdownOptionsOfLaterVersions() throws IOException {
         String ways = "nosave now force safe failover";
         Configuration configuration = load("shutdown-on-sigterm " + ways, StandardCharsets.UTF_8);
         assertEquals(ways, configuration.text(Objects.requireNonNull(configuration.find("shutdown-on-sigterm"))));
     }
 
     @Test
-    void takesAPercentage() throws IOException {
+    void acceptsAPercentage() throws IOException {
         Configuration configuration = load("maxmemory-clients 5%", StandardCharsets.UTF_8);
         assertEquals(50, configuration.share(Directives.MAXMEMORY_CLIENTS, 1000));
         assertTrue(refusal("maxmemory-clients 500%", StandardCharsets.UTF_8).contains("less or equal to 100"));
     }
 
     @Test
-    void takesADirectiveAndItsValueAsOneArgument() {
+    void acceptsADirectiveAndItsValueAsOneArgument() {
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, "--appendfsync always", "--save", "", "--port", "7002");
         assertEquals("always", configuration.text(Directives.APPENDFSYNC));
@@ -127,7 +127,7 @@ class StockFilesTest {
 
     /** The primary's address is this machine's, the rest as they have it. */
     @Test
-    void takesTheStartLinesOfChartsAndOperators() throws IOException {
+    void acceptsTheCommandLinesOfChartsAndOperators() throws IOException {
         // Bitnami's for Redis and Valkey, as a replica; for a cluster there is one file.
         Files.writeString(directory.resolve("replica.conf"), """
             dir /data

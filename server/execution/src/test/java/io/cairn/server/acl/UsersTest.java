@@ -79,7 +79,7 @@ class UsersTest {
 
     /** Redis writes the password and, in another line, what it hashes to. */
     @Test
-    void takesAPasswordThatARealServerWrote() throws IOException {
+    void acceptsAPasswordThatARealServerWrote() throws IOException {
         String user = "user default on sanitize-payload " + SECRET + " ~* &* +@all";
         for (String file : List.of(user + "\nrequirepass secret\n", "requirepass secret\n" + user + "\n")) {
             load(file);
@@ -98,7 +98,7 @@ class UsersTest {
 
     /** A real server would be open: whoever adds requirepass to a rewritten file means it. */
     @Test
-    void aPasswordIsNeededEvenIfALineSaysOtherwise() throws IOException {
+    void requirepassOverridesNopass() throws IOException {
         for (String file : List.of(
                 "user default on nopass ~* &* +@all\nrequirepass a",
                 "requirepass a\nuser default on nopass ~* &* +@all")) {
@@ -126,7 +126,7 @@ class UsersTest {
     }
 
     @Test
-    void namesTheLineThatIsWrong() {
+    void namesTheInvalidLine() {
         String refusal = refusal("port 7000\nuser bob on nopass +nope\n");
         assertTrue(refusal.contains("redis.conf, line 2") && refusal.contains("'+nope'"), refusal);
         refusal = refusal("user bob on\nuser bob off\n");
@@ -154,7 +154,7 @@ class UsersTest {
     }
 
     @Test
-    void aDamagedFileLeavesTheUsersInForce() throws IOException {
+    void corruptFileLeavesTheCurrentUsersUnchanged() throws IOException {
         Path file = directory.resolve("users.acl");
         Files.writeString(file, "user bob on nopass +get\n");
         Users users = load("aclfile users.acl");
@@ -205,7 +205,7 @@ class UsersTest {
 
     /** CONFIG REWRITE leaves included files as they are, and a line of theirs must not keep the next start from what it wrote. */
     @Test
-    void whatComesLastCountsForUsersOfSeveralFiles() throws IOException {
+    void lastDefinitionOfAUserWinsAcrossFiles() throws IOException {
         Files.writeString(directory.resolve("users.conf"), "user bob on nopass ~old +get\nuser al on nopass +get\n");
         Users users = load("include users.conf\n");
         users.change(bytes("bob"), List.of(bytes("resetkeys"), bytes("~new")));
@@ -218,7 +218,7 @@ class UsersTest {
     }
 
     @Test
-    void namesThatLookLikeSomethingElseAreRead() throws IOException {
+    void namesWithSpecialCharactersRoundTrip() throws IOException {
         Path file = directory.resolve("users.acl");
         Files.writeString(file, "");
         Users users = load("aclfile users.acl");
@@ -235,7 +235,7 @@ class UsersTest {
 
     /** Whoever forgets the sign before a password does not want to find it in the log. */
     @Test
-    void doesNotShowWhatMayBeAPassword() throws IOException {
+    void doesNotRevealPossiblePasswords() throws IOException {
         for (String rule : List.of("s3cret", "<s3cret", "#s3cret", "!s3cret")) {
             String refusal = refusal("user bob on \"" + rule + "\" +get\n");
             assertTrue(refusal.contains("line 1") && !refusal.contains("s3cret"), refusal);
@@ -247,7 +247,7 @@ class UsersTest {
 
     /** ACL SETUSER runs on event loops, and ACL LOAD and SAVE do not. */
     @Test
-    void aSlowFileKeepsNobodyFromChangingUsers() throws Exception {
+    void slowFileDoesNotBlockUserChanges() throws Exception {
         Path file = Files.writeString(directory.resolve("users.acl"), "");
         Users users = load("aclfile users.acl");
         Thread saver = new Thread(users::save);

@@ -98,7 +98,7 @@ final class WaitersTest {
     }
 
     @Test
-    void whatEndsAClaimedClientEndsItWhenTheClaimIsGivenBack() {
+    void unblockOfAClaimedClientIsDeferredUntilRelease() {
         Client client = new Client(1);
         client.await(0);
         Waiter waiter = next(0, 0);
@@ -110,7 +110,7 @@ final class WaitersTest {
     }
 
     @Test
-    void aKeyThatIsReadyWhileAnotherTurnHasTheClientIsOfferedAgain() {
+    void keyThatBecomesReadyWhileTheClientIsClaimedIsOfferedAgain() {
         Client client = new Client(1);
         client.await(0, 1, 2);
         Waiter waiter = next(0, 0);

@@ -42,7 +42,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void letsClientsInInTheOrderInWhichTheyAsked() {
+    void grantsRequestsInArrivalOrder() {
         HeapShare first = take("first", 60);
         take("large", 80);
         take("small", 10);
@@ -56,7 +56,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void whoHasAShareComesBeforeThoseWhoHaveNone() {
+    void clientsWithAShareHavePriority() {
         HeapShare first = take("first", 50);
         HeapShare other = take("other", 40);
         take("none yet", 30);
@@ -67,7 +67,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void oneGoesOnWhenAllWhoHaveAShareNeedMore() {
+    void overcommitsOneClientToAvoidDeadlock() {
         HeapShare first = take("first", 50);
         HeapShare second = take("second", 50);
         take(first, "first again", 50);
@@ -80,7 +80,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void whoLeavesGivesBackWhatOthersWaitFor() {
+    void disconnectReleasesMemoryToWaitingClients() {
         HeapShare first = take("first", 50);
         HeapShare waits = take("waits", 60);
         take("next", 40);
@@ -103,7 +103,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void batchesTakeWhatIsThereAndWaitForNothing() {
+    void batchesReserveAvailableMemoryWithoutWaiting() {
         HeapShare first = take("first", 50);
         assertTrue(heapBudget.take(40, false));
         assertFalse(heapBudget.take(20, false));
@@ -119,7 +119,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void whoWantsMoreThanThereIsGetsAllOfIt() {
+    void oversizedRequestGetsTheEntireBudget() {
         HeapShare first = take("first", 10);
         take("large", 2 * MAX_COUNT);
         first.keep(0);
@@ -127,7 +127,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void rowsThatStayKeepNobodyOutWhoIsAlone() {
+    void residentRowsDoNotBlockASingleClient() {
         staying = 90;
         HeapShare first = take("first", 100);
         take("second", 20);
@@ -147,7 +147,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void isStuckWhoDoesNothingWhileOthersWait() {
+    void idleClientIsStuckWhileOthersWait() {
         HeapShare idle = take("idle", 100);
         HeapShare waits = take("waits", 1);
         assertFalse(isStuckAfter(11, idle)); // since when is not known at first
@@ -164,7 +164,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void isNotStuckForTheTimeInWhichTheServerStoodStill() {
+    void serverStallDoesNotCountTowardsBeingStuck() {
         HeapShare idle = take("idle", 100);
         take("waits", 1);
         assertFalse(isStuckAfter(5, idle));
@@ -175,7 +175,7 @@ class HeapBudgetTest {
 
     /** Then everybody's messages are slowed down. */
     @Test
-    void isStuckWhoHoldsMuchAndDoesNothingWhileRoomIsTight() {
+    void idleClientWithMuchMemoryIsStuckUnderMemoryPressure() {
         HeapShare idle = new HeapShare(heapBudget, () -> {});
         heapBudget.hold(idle, 15 << 20);
         assertFalse(isStuckAfter(20, idle)); // there is enough for all
@@ -248,7 +248,7 @@ class HeapBudgetTest {
 
     /** Many of them, each of which holds little: no other client notices. */
     @Test
-    void strangersAreInNobodysWay() {
+    void unauthenticatedClientsDoNotAffectOthers() {
         List<String> gone = new ArrayList<>();
         heapBudget.hold(new HeapShare(heapBudget, () -> gone.add("client")), 14 << 20);
         for (int i = 0; i < 10_000; i++) {
@@ -261,7 +261,7 @@ class HeapBudgetTest {
 
     /** No client waits for anything; but none takes so long to log in. */
     @Test
-    void aStrangerHasTenSecondsForARequest() {
+    void unauthenticatedClientHasTenSecondsForARequest() {
         HeapShare stranger = stranger(() -> {});
         assertFalse(isStuckAfter(20, stranger));
         stranger.isStuck(nowMillis, false, true);
@@ -275,7 +275,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void whoIsExemptGoesWhenNoOtherHoldsMuch() {
+    void exemptClientIsEvictedOnlyIfNoOtherHoldsMuchMemory() {
         List<String> gone = new ArrayList<>();
         heapBudget.hold(new HeapShare(heapBudget, exempt(() -> gone.add("exempt"))), 24 << 20);
         heapBudget.hold(new HeapShare(heapBudget, () -> gone.add("small")), 1 << 10);
@@ -286,7 +286,7 @@ class HeapBudgetTest {
     }
 
     @Test
-    void theClientThatHoldsTheMostGoesWhenAllHoldTooMuch() {
+    void largestClientIsEvictedWhenTheLimitIsExceeded() {
         List<String> gone = new ArrayList<>();
         HeapShare large = new HeapShare(heapBudget, () -> gone.add("large"));
         HeapShare small = new HeapShare(heapBudget, () -> gone.add("small"));

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class ProcessInfoTest {
     /** A counter that goes back is taken for one that began anew, and its rate for a very high one. */
     @Test
-    void processorTimeOfEventLoopsNeverGoesBack() throws InterruptedException {
+    void cpuTimeOfEventLoopsNeverDecreases() throws InterruptedException {
         AtomicBoolean ends = new AtomicBoolean();
         Thread loop = new Thread(
                 () -> {

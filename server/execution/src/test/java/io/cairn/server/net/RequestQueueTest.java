@@ -78,7 +78,7 @@ class RequestQueueTest {
     }
 
     @Test
-    void tellsAnErrorWhenItsTurnComes() {
+    void reportsAProtocolErrorAfterEarlierRequests() {
         byte[] bytes = "PING\r\n*1\r\n!\r\n".getBytes(StandardCharsets.US_ASCII);
         come(bytes, 0, bytes.length, false);
         assertEquals(1, requestQueue.aheadCount());

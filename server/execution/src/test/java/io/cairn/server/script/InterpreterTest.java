@@ -97,7 +97,7 @@ class InterpreterTest {
 
     /** Redis before 7.0 seeded every script with 0, so that its append-only file could contain the script itself. */
     @Test
-    void aReplayedScriptDrawsTheNumbersOfItsOriginalRun() {
+    void replayedScriptGetsItsOriginalRandomNumbers() {
         CommandBatch batch = new CommandBatch(new EngineContext(Clock.SYSTEM), true);
         batch.mode().streaming(true);
         String script = "local first = math.random() math.randomseed(0) return first == math.random()";
@@ -107,7 +107,7 @@ class InterpreterTest {
 
     /** Where no call fits on top of the command, the hook cannot raise its error. */
     @Test
-    void aCommandThatFailsOnTheLastLevelIsCaught() {
+    void commandErrorAtMaximumCallDepthIsCaught() {
         Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         Reply reply = run(interpreter, """
             local function f(n) if n > 0 then local x = f(n - 1) return x end redis.call('x') end
@@ -121,7 +121,7 @@ class InterpreterTest {
 
     /** What it did can only be taken back with all of the script. */
     @Test
-    void isEndedByACommandThatBreaksDown() {
+    void internalErrorInACommandAbortsTheScript() {
         Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         for (String script : SCRIPTS) {
             IllegalStateException unexpected = new IllegalStateException("unexpected");
@@ -149,7 +149,7 @@ class InterpreterTest {
     }
 
     @Test
-    void noScriptSeesWhatAnotherHasDoneToItsKeysAndArguments() {
+    void changesToKeysAndArgvDoNotLeakBetweenScripts() {
         String[] changes = {
             "return 1",
             "KEYS[#KEYS + 1], ARGV[#ARGV + 1] = 'more', 'more' return 1",
@@ -181,7 +181,7 @@ class InterpreterTest {
 
     /** A few instructions double a string as often, and the hook is called after a thousand. */
     @Test
-    void leavesAnEventLoopBeforeItHoldsMuch() {
+    void leavesTheEventLoopBeforeUsingMuchMemory() {
         Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         for (String script : new String[] {
             "local s = 'x' for i = 1, 40 do s = s .. s end return 1",
@@ -226,7 +226,7 @@ class InterpreterTest {
     }
 
     @Test
-    void whatHandlesTheErrorOfACommandCanBeEnded() {
+    void errorHandlerOfACommandCanBeInterrupted() {
         Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         for (String script : new String[] {
             "xpcall(function() redis.call('x') end, function() while true do end end) return 1",
@@ -241,7 +241,7 @@ class InterpreterTest {
     }
 
     @Test
-    void aCommandFailsOnEveryLevelOfCalls() {
+    void commandErrorIsCaughtAtEveryCallDepth() {
         String script = "local levels = 0 local function deeper() levels = levels + 1 "
                 + "local ok, reason = pcall(redis.call, 'x') "
                 + "if ok or reason ~= 'ERR no' then return levels .. ' ' .. tostring(reason) end "
@@ -253,7 +253,7 @@ class InterpreterTest {
     }
 
     @Test
-    void isReadyBeforeTheFirstScriptComes() {
+    void isReadyBeforeTheFirstScript() {
         Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);
         assertTrue(interpreter.prepare() > 0);
         assertEquals(Reply.ONE, run(interpreter, "return 1", () -> Reply.OK));

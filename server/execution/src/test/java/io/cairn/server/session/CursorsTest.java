@@ -27,7 +27,7 @@ class CursorsTest {
     }
 
     @Test
-    void cursorOfAnotherStartIsUnknown() {
+    void cursorFromBeforeARestartIsUnknown() {
         Cursors earlier = new Cursors(new SplittableRandom(2));
         for (int i = 0; i < 1000; i++) {
             cursors.remember(0, key(i), 0);
@@ -41,7 +41,7 @@ class CursorsTest {
     }
 
     @Test
-    void replyThatWasLostCanBeAskedForAgain() {
+    void callCanBeRetriedAfterALostReply() {
         long first = cursors.remember(0, key(1), 0);
         long second = cursors.remember(0, key(2), first);
         assertArrayEquals(key(1), cursors.recall(0, first));
@@ -51,7 +51,7 @@ class CursorsTest {
     }
 
     @Test
-    void slowIterationIsNotForgottenForTheCallsOfAnother() {
+    void slowScanIsNotEvictedByAnotherScan() {
         long slow = cursors.remember(0, key(-1), 0);
         long fast = 0;
         for (int i = 0; i < 200_000; i++) {

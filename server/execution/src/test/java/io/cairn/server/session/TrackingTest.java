@@ -37,7 +37,7 @@ class TrackingTest {
 
     /** Others change keys for as long as a command of the client's runs, which may be a script. */
     @Test
-    void messagesThatWaitAreBounded() {
+    void pendingMessagesAreBounded() {
         ClientConnection connection = (ClientConnection) Proxy.newProxyInstance(
                 TrackingTest.class.getClassLoader(),
                 new Class<?>[] {ClientConnection.class},

@@ -21,7 +21,7 @@ class ActivityTest {
     }
 
     @Test
-    void restsUntilAClientAsksForSomething() throws InterruptedException {
+    void idlesUntilAClientSendsARequest() throws InterruptedException {
         activity.repeat(thread, () -> false, this::tell);
         awaitRest();
         turns.increment();
@@ -32,7 +32,7 @@ class ActivityTest {
     }
 
     @Test
-    void wakesOthersToo() throws InterruptedException {
+    void activityWakesRegisteredListeners() throws InterruptedException {
         LongAdder woken = new LongAdder();
         activity.whenNoted(woken::increment);
         activity.noted();

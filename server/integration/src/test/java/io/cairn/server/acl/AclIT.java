@@ -268,7 +268,7 @@ final class AclIT {
 
     /** A set of rights that allows all keys to be read does not serve a call that another set allows. */
     @Test
-    void sortReadsOtherKeysIfOneSetOfRightsAllowsAllOfTheCall() throws IOException {
+    void sortReadsOtherKeysIfOneSelectorAllowsTheWholeCall() throws IOException {
         for (PeerServer peer : new PeerServer[] {PeerServer.REDIS_8_6, PeerServer.VALKEY_9_1}) {
             try (RedisProcess redis = RedisProcess.start(peer.program(), directory);
                     RunningServer ours = RunningServer.inMemory();
@@ -303,7 +303,7 @@ final class AclIT {
 
     /** Compared with Valkey, since Redis 8.6 omits the reply to a failed AUTH from the reply of EXEC. */
     @Test
-    void loginsThatFailAreTold() throws IOException {
+    void failedLoginsAreLogged() throws IOException {
         try (RedisProcess redis = RedisProcess.start(PeerServer.VALKEY_9_1.program(), directory);
                 RunningServer ours = RunningServer.inMemory();
                 RawClient mine = ours.connect();
@@ -328,7 +328,7 @@ final class AclIT {
     }
 
     @Test
-    void callsThatAreRefusedAreTold() throws IOException {
+    void deniedCommandsAreLogged() throws IOException {
         try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
                 RunningServer ours = RunningServer.inMemory();
                 RawClient mine = ours.connect();
@@ -370,7 +370,7 @@ final class AclIT {
 
     /** A health check's, as an operator for Redis writes it, and Sentinel's. */
     @Test
-    void usersForThoseWhoLookAfterTheServerRunWhatTheyWereGiven() throws IOException {
+    void healthCheckAndSentinelUsersRunTheirPermittedCommands() throws IOException {
         String[] users =
                 ("--requirepass secret --user pinger -@all +ping on >pingpass --user watch on >eye &* +multi +exec +subscribe"
                                 + " +publish +info +role +config|rewrite +client|setname +client|kill +script|kill --user gone off >x")
@@ -422,7 +422,7 @@ final class AclIT {
 
     /** Where they differ from a real server: no password that is none any more stays in requirepass, and none gets there. */
     @Test
-    void requirepassNamesNoPasswordThatWasTakenAway() throws IOException {
+    void requirepassDoesNotShowARemovedPassword() throws IOException {
         try (RunningServer ours = RunningServer.inMemory("--requirepass", "secret");
                 RawClient mine = ours.connect()) {
             mine.call("AUTH", "secret");

@@ -148,7 +148,7 @@ final class UsersIT {
     }
 
     @Test
-    void clientsFareAsOnARealServer() throws IOException {
+    void userChangesAffectClientsAsOnARealServer() throws IOException {
         for (PeerServer peer : List.of(PeerServer.VALKEY_9_1)) {
             List<String> expected = new ArrayList<>();
             List<String> found = new ArrayList<>();
@@ -165,7 +165,7 @@ final class UsersIT {
 
     /** Connections that came while there was a password, and never gave it. */
     @Test
-    void whoWasLockedOutIsLetInWhenThePasswordIsTakenAway() throws IOException {
+    void unauthenticatedClientGainsAccessWhenThePasswordIsRemoved() throws IOException {
         try (RunningServer ours = RunningServer.inMemory("--requirepass", "secret");
                 RawClient operator = ours.connect();
                 RawClient stranger = ours.connect()) {
@@ -179,7 +179,7 @@ final class UsersIT {
 
     /** Each reads what the other's ACL SAVE has written. */
     @Test
-    void filesOfUsersGoFromServerToServer() throws IOException {
+    void aclFilesAreInterchangeableWithRealServers() throws IOException {
         Path file = directory.resolve("users.acl");
         Files.writeString(file, "");
         String[] rules =
@@ -215,7 +215,7 @@ final class UsersIT {
     }
 
     @Test
-    void aReplicaLogsInAsAUserWithTheRightsForThat() throws IOException {
+    void replicaAuthenticatesAsAUserWithReplicationPermissions() throws IOException {
         try (RunningServer primary =
                         RunningServer.start("--user", "repl", "on", ">pw", "+psync", "+replconf", "+ping");
                 RunningServer replica = RunningServer.start(
@@ -231,7 +231,7 @@ final class UsersIT {
     }
 
     @Test
-    void nobodyIsFedWithoutTheRight() throws IOException {
+    void syncAndPsyncRequirePermission() throws IOException {
         try (RunningServer ours =
                         RunningServer.start("--user", "bob", "on", "nopass", "~*", "+@all", "-psync", "-sync");
                 RawClient client = ours.connect()) {
@@ -243,7 +243,7 @@ final class UsersIT {
 
     /** What is not in memory has EXEC begin again, elsewhere; by then the client has logged in as somebody else. */
     @Test
-    void aTransactionThatBeginsAgainDoesSoAsTheSameUser() throws IOException {
+    void retriedTransactionRunsAsTheSameUser() throws IOException {
         try (RunningServer ours = RunningServer.start("--user", "reader", "on", "nopass", "~*", "+get", "+exec");
                 RawClient client = ours.connect()) {
             client.call("SET", "k", "1");
@@ -261,7 +261,7 @@ final class UsersIT {
 
     /** What stands behind a command that waits for the disk is looked at twice, before it goes along and when its turn comes. */
     @Test
-    void aRefusalCountsOnce() throws IOException {
+    void denialIsCountedOnce() throws IOException {
         try (RunningServer ours = RunningServer.start("--user", "reader", "on", "nopass", "~k", "+get");
                 RawClient operator = ours.connect();
                 RawClient client = ours.connect()) {
@@ -279,7 +279,7 @@ final class UsersIT {
 
     /** The right comes before the slot: who may not read a key is not told where it is. */
     @Test
-    void inAClusterWhoMayNotIsNotSentElsewhere() throws IOException {
+    void deniedClientIsNotRedirectedInACluster() throws IOException {
         try (RunningServer ours = RunningServer.clusterNode("--user", "bob", "on", "nopass", "~app:*", "+get");
                 RawClient client = ours.connect()) {
             client.call("AUTH", "bob", "");

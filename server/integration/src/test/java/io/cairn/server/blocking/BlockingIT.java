@@ -512,7 +512,7 @@ final class BlockingIT {
     }
 
     @Test
-    void goAsOnARealServerInMemory() throws IOException {
+    void matchesARealServerInMemory() throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             for (Map.Entry<String, Play> play : plays().entrySet()) {
@@ -536,7 +536,7 @@ final class BlockingIT {
     }
 
     @Test
-    void goAsOnARealServerOnDiskAndAreLoggedAlike() throws IOException {
+    void matchesRepliesAndEffectsOfARealServerOnDisk() throws IOException {
         try (Peer peer = Peer.start("--appendonly", "yes", "--appendfsync", "always");
                 RunningServer server = RunningServer.start("--appendfsync", "always")) {
             for (Map.Entry<String, Play> play : plays().entrySet()) {
@@ -568,7 +568,7 @@ final class BlockingIT {
     }
 
     @Test
-    void aGroupIsGoneWhenTheTimeOfItsStreamHasCome() throws IOException {
+    void groupIsDeletedWhenItsStreamExpires() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 Scene scene = new Scene(server.port())) {
             scene.call("w", "XGROUP CREATE s g $ MKSTREAM");
@@ -580,7 +580,7 @@ final class BlockingIT {
     }
 
     @Test
-    void whoWaitsOnAPrimaryThatBecomesAReplicaIsToldAndLetGo() throws IOException {
+    void demotionUnblocksAndDisconnectsBlockedClients() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 Scene scene = new Scene(server.port())) {
             scene.block("a", "BLPOP k 0");
@@ -595,7 +595,7 @@ final class BlockingIT {
     }
 
     @Test
-    void whoLeavesWithMuchPipelinedBehindTakesNothingAlong() throws IOException {
+    void disconnectedClientWithALongPipelineConsumesNoElement() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient director = server.connect()) {
             String behind = RawClient.request("SET", "x", "y".repeat(1000)).repeat(10_000);

@@ -76,7 +76,7 @@ final class ArgumentChecksIT {
     }
 
     @Test
-    void whatAnOlderPrimaryAcceptedIsApplied() throws IOException {
+    void appliesCommandsThatAnOlderPrimaryAccepted() throws IOException {
         try (Peer primary = Peer.startInstalled();
                 RunningServer server = RunningServer.start("--replicaof", "127.0.0.1 " + primary.port());
                 RespClient replica = new RespClient(server.port())) {

@@ -39,7 +39,7 @@ final class NewerCommandsIT {
 
     /** No key changes then: at most the group, in a transaction, so that the entry is news to nobody else. */
     @Test
-    void whoWaitsIsGivenWhatHasBeenPendingForLongEnough() throws IOException {
+    void blockedReaderClaimsEntriesThatBecomeIdle() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient one = server.connect();
                 RawClient late = server.connect()) {

@@ -170,7 +170,7 @@ final class TranscriptIT {
     }
 
     @Test
-    void quitClosesBehindItsReply() throws IOException {
+    void quitClosesAfterItsReply() throws IOException {
         assertSame("ping\r\nquit\r\nping\r\n");
         assertSame(RawClient.request("QUIT") + RawClient.request("SET", "a", "b"));
     }
@@ -379,7 +379,7 @@ final class TranscriptIT {
     }
 
     @Test
-    void rareCasesOfData() throws IOException {
+    void dataEdgeCases() throws IOException {
         assertSameLines("""
                 zadd z 1e17 a -1e17 b 4e18 c 5e18 d 123456789012345678 e 1.5 f -0 g 1e300 h inf i
                 zscan z 0
@@ -434,7 +434,7 @@ final class TranscriptIT {
     }
 
     @Test
-    void pipelinesInAnyPieces() throws IOException {
+    void pipelinesInAnyChunking() throws IOException {
         Random random = new Random(11);
         StringBuilder all = new StringBuilder();
         for (int i = 0; i < 3000; i++) {

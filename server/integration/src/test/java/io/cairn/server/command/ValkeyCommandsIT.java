@@ -109,7 +109,7 @@ final class ValkeyCommandsIT {
     }
 
     @Test
-    void largeRequestsAndRepliesAreKept() throws Exception {
+    void largeRequestsAndRepliesAreLogged() throws Exception {
         try (RedisProcess valkey = RedisProcess.start(PeerServer.VALKEY_9_1.program(), directory);
                 RunningServer ours = RunningServer.inMemory();
                 RawClient mine = ours.connect();
@@ -160,7 +160,7 @@ final class ValkeyCommandsIT {
     }
 
     @Test
-    void aNodeThatVotesIsNotShutDownSafely() throws Exception {
+    void shutdownSafeIsRefusedOnAVotingNode() throws Exception {
         try (RunningServer server = RunningServer.start("--cluster-enabled", "yes");
                 RawClient wire = server.connect()) {
             assertEquals("+OK\r\n", wire.call("CLUSTER", "ADDSLOTSRANGE", "0", "16383"));
@@ -171,7 +171,7 @@ final class ValkeyCommandsIT {
     }
 
     @Test
-    void theVersionIsTold() throws IOException {
+    void lolwutReportsTheVersion() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect()) {
             assertTrue(wire.call("LOLWUT").contains("Cairn ver. "));
@@ -179,7 +179,7 @@ final class ValkeyCommandsIT {
     }
 
     @Test
-    void clientsThatWatchAndListenAreCounted() throws Exception {
+    void watchingAndSubscribedClientsAreCounted() throws Exception {
         try (RedisProcess valkey = RedisProcess.start(PeerServer.VALKEY_9_1.program(), directory);
                 RunningServer ours = RunningServer.inMemory()) {
             for (int port : new int[] {valkey.port(), ours.port()}) {

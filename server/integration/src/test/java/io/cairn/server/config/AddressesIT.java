@@ -25,7 +25,7 @@ final class AddressesIT {
     }
 
     @Test
-    void listensWhereItIsTold() throws IOException {
+    void listensOnTheConfiguredAddresses() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect()) {
             int before = server.port();
@@ -44,7 +44,7 @@ final class AddressesIT {
     }
 
     @Test
-    void staysWhereItIsIfItCannotListenElsewhere() throws IOException {
+    void keepsItsAddressIfRebindingFails() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 RawClient wire = server.connect()) {
@@ -61,7 +61,7 @@ final class AddressesIT {
     }
 
     @Test
-    void connectionsLeaveFromTheAddressThatIsConfigured() throws Exception {
+    void outgoingConnectionsUseTheConfiguredSourceAddress() throws Exception {
         try (RunningServer server = RunningServer.start();
                 RawClient wire = server.connect();
                 RunningServer source = RunningServer.start("--bind-source-addr", "127.0.0.2");
@@ -98,7 +98,7 @@ final class AddressesIT {
     }
 
     @Test
-    void changesWhatClientsMayTakeOfTheHeap() throws IOException {
+    void changesMaxmemoryClientsAtRunTime() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect()) {
             assertEquals(OK, wire.call("CONFIG", "SET", "maxmemory-clients", "100mb"));

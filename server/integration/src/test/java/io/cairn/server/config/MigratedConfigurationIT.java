@@ -68,7 +68,7 @@ final class MigratedConfigurationIT {
     }
 
     @Test
-    void commandsHaveTheNamesThatTheFileGivesThem() throws Exception {
+    void honoursRenameCommand() throws Exception {
         String[] renamed = {
             "--rename-command", "FLUSHALL", "", "--rename-command Config b840", "--rename-command", "get", "fetch"
         };
@@ -85,7 +85,7 @@ final class MigratedConfigurationIT {
     }
 
     @Test
-    void goesOnInTheBackground() throws Exception {
+    void daemonizes() throws Exception {
         int port = FreePort.find();
         Path pidFile = directory.resolve("pid");
         Process process = start("daemonize yes\nbind 127.0.0.1\nport " + port + "\npidfile " + pidFile + "\n");
@@ -103,7 +103,7 @@ final class MigratedConfigurationIT {
     }
 
     @Test
-    void servesWhereItsPidFileCannotBeWritten() throws Exception {
+    void servesIfItsPidFileCannotBeWritten() throws Exception {
         int port = FreePort.find();
         Process process = start("bind 127.0.0.1\nport " + port + "\npidfile /proc/none/pid\n");
         try (RawClient wire = connect(process, port)) {
@@ -116,7 +116,7 @@ final class MigratedConfigurationIT {
     }
 
     @Test
-    void tellsSystemdWhenItIsReady() throws Exception {
+    void notifiesSystemdWhenItIsReady() throws Exception {
         Path socket = directory.resolve("notify");
         BlockingQueue<String> told = new ArrayBlockingQueue<>(1);
         EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());

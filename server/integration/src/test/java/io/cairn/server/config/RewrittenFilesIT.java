@@ -39,7 +39,7 @@ class RewrittenFilesIT {
 
     @ParameterizedTest
     @EnumSource(names = {"INSTALLED", "REDIS_8_6", "VALKEY_9_1"})
-    void takesWhatAServerWrites(PeerServer server) throws IOException {
+    void acceptsFilesRewrittenByRealServers(PeerServer server) throws IOException {
         Path file = directory.resolve("redis.conf");
         Files.writeString(file, "");
         Set<String> lines = new TreeSet<>();
@@ -74,7 +74,7 @@ class RewrittenFilesIT {
 
     /** Those that cannot be changed, as all of these servers write them. */
     @Test
-    void takesWhatWasSetAtTheStart() throws IOException {
+    void acceptsRewrittenImmutableDirectives() throws IOException {
         for (String line : """
             always-show-logo yes
             aof-rewrite-cpulist "a b"

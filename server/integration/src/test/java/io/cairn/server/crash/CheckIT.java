@@ -180,7 +180,7 @@ class CheckIT {
     }
 
     @Test
-    void tellsThatCorruptOldSegmentCanBeDeleted() throws IOException {
+    void reportsThatCorruptOldSegmentCanBeDeleted() throws IOException {
         copy("rocksdb");
         Path oldest = file("wal", ".log", false);
         flip(oldest, 10);

@@ -101,7 +101,7 @@ class ClusterClientsIT {
     }
 
     @Test
-    void goOnWhileSlotsMoveAndAPrimaryDies() throws Exception {
+    void keepWorkingWhileSlotsMoveAndAPrimaryDies() throws Exception {
         try (ProcessCluster cluster = new ProcessCluster(path, 600_000, List.of("", "", "", ""))) {
             redis.clients.jedis.RedisClusterClient jedis = jedis(cluster);
             RedisClusterClient lettuce = lettuce(cluster);

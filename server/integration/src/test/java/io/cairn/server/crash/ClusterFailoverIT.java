@@ -49,7 +49,7 @@ class ClusterFailoverIT {
     }
 
     @Test
-    void cairnAlone() throws Exception {
+    void withOnlyCairnNodes() throws Exception {
         run(List.of(CAIRN, CAIRN, CAIRN, CAIRN));
     }
 

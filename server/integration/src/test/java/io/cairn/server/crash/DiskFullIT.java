@@ -37,7 +37,7 @@ class DiskFullIT {
     }
 
     @Test
-    void writesStopAtTheWatermarkAndComeBackByThemselves() throws Exception {
+    void writesStopAtTheWatermarkAndResumeAutomatically() throws Exception {
         try (ServerChild server =
                         ServerChild.start(path.resolve("data"), path.resolve("log"), null, 0, Aftermath.DIRECTIVES);
                 RespClient client = server.connect()) {
@@ -85,7 +85,7 @@ class DiskFullIT {
     }
 
     @Test
-    void aReplicaTakesNoSnapshotOntoANearlyFullDisk() throws Exception {
+    void replicaAcceptsNoSnapshotOnANearlyFullDisk() throws Exception {
         try (ServerChild primary = ServerChild.start(
                         path.resolve("primary"), path.resolve("log1"), null, 0, Aftermath.DIRECTIVES);
                 ServerChild replica =
@@ -106,7 +106,7 @@ class DiskFullIT {
 
     /** What a Redis sends is merged when all of it is there: that takes its size once more. */
     @Test
-    void aReplicaWaitsForRoomWhenASnapshotHasFilledTheDisk() throws Exception {
+    void replicaWaitsForSpaceAfterASnapshotHasFilledTheDisk() throws Exception {
         onSmallDisk("100m", disk -> {
             try (RedisProcess primary = RedisProcess.start(path);
                     RespClient there = primary.client();
@@ -137,13 +137,13 @@ class DiskFullIT {
     }
 
     @Test
-    void diskThatIsReallyFullLosesNothingThatWasAcknowledged() throws Exception {
+    void completelyFullDiskLosesNoAcknowledgedWrite() throws Exception {
         onSmallDisk("24m", this::fillAndRecover);
     }
 
     /** Deletions all over the keys: to merge all files at once would take more room than there is. */
     @Test
-    void whatIsDeletedMakesRoomForWrites() throws Exception {
+    void deletionsFreeSpaceForWrites() throws Exception {
         onSmallDisk("160m", disk -> {
             try (ServerChild server = ServerChild.start(
                             disk.root().resolve("data"),

@@ -98,7 +98,7 @@ class FormerVersionIT {
                 "f1b3e660-rocksdb-killed",
                 "f1b3e660-cluster-killed"
             })
-    void whatAReleasedVersionLeft(String name) throws IOException {
+    void opensTheDirectoryOfAReleasedVersion(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
         DumpDigest.Sum expected = digest(directory.resolve("expected.rdb"));
         assertTrue(expected.keys() >= 18, name + " " + expected);

@@ -51,7 +51,7 @@ class HistoriesIT {
 
     /** Both have written as many bytes since, so offsets tell nothing. */
     @Test
-    void copiesThatBothWentOnAreNotTakenForOneHistory() throws Exception {
+    void divergedCopiesAreNotTreatedAsOneHistory() throws Exception {
         try (ServerChild origin = start("one");
                 RespClient client = origin.connect()) {
             client.succeed("SET", "key", "of both");
@@ -85,7 +85,7 @@ class HistoriesIT {
     }
 
     @Test
-    void realReplicaGoesOnAfterSeveralStartsOfItsPrimary() throws Exception {
+    void realReplicaResumesAfterSeveralRestartsOfItsPrimary() throws Exception {
         try (RedisProcess redis = startRedis();
                 RespClient replica = redis.client()) {
             try (ServerChild primary = start("data");
@@ -117,7 +117,7 @@ class HistoriesIT {
 
     /** Its own ids are news to the real server, which would fork for a snapshot if it were asked under one of them. */
     @Test
-    void replicaOfARealServerGoesOnAfterItWasAPrimaryThatWroteNothing() throws Exception {
+    void replicaOfARealServerResumesAfterAPromotionWithoutWrites() throws Exception {
         try (RedisProcess redis = startRedis();
                 RespClient primary = redis.client()) {
             primary.succeed("SET", "key", "0");
@@ -142,7 +142,7 @@ class HistoriesIT {
 
     /** As Sentinel has it: the old primary comes back as one, and is told later that it is not. */
     @Test
-    void formerPrimaryGoesOnAsReplicaOfTheRealServerThatTookItsPlace() throws Exception {
+    void formerPrimaryResumesAsReplicaOfItsRealSuccessor() throws Exception {
         try (RedisProcess redis = startRedis();
                 RespClient other = redis.client()) {
             try (ServerChild primary = start("data");

@@ -32,7 +32,7 @@ final class ImportCrashIT {
 
     @ParameterizedTest
     @EnumSource(names = {"STAGED", "BEFORE_CURRENT", "AFTER_CURRENT", "BEFORE_DELETE"})
-    void nextStartHasEverything(Step step) throws Exception {
+    void nextStartHasAllData(Step step) throws Exception {
         Path data = Files.createDirectory(path.resolve("data"));
         Path log = path.resolve("log");
         try (BufferedWriter commands =

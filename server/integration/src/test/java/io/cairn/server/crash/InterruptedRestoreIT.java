@@ -36,7 +36,7 @@ final class InterruptedRestoreIT {
     }
 
     @Test
-    void isDoneByTheNextCall() throws Exception {
+    void isCompletedByTheNextRun() throws Exception {
         Archived archived = new Archived(path);
         try (ServerChild server = archived.start("--backup-interval", "0");
                 RespClient client = server.connect();

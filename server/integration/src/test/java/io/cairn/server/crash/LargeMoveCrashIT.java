@@ -103,7 +103,7 @@ class LargeMoveCrashIT {
     }
 
     @Test
-    void aMoveThatIsCutOffLeavesTheValueWhereItWas() throws Exception {
+    void interruptedMigrationLeavesTheValueOnTheSource() throws Exception {
         try (ProcessCluster cluster = new ProcessCluster(
                 path, 60_000, List.of(ProcessCluster.CAIRN, ProcessCluster.CAIRN, ProcessCluster.CAIRN))) {
             try (RespClient source = new RespClient(cluster.port(SOURCE));
@@ -216,7 +216,7 @@ class LargeMoveCrashIT {
     }
 
     @Test
-    void nothingThatAConsumerWasToldIsLost() throws Exception {
+    void noAcknowledgedStreamWriteIsLost() throws Exception {
         try (ProcessCluster cluster = new ProcessCluster(
                 path, 60_000, List.of(ProcessCluster.CAIRN, ProcessCluster.CAIRN, ProcessCluster.CAIRN))) {
             try (RespClient source = new RespClient(cluster.port(SOURCE));

@@ -55,7 +55,7 @@ class SecureReplicaIT {
     }
 
     @Test
-    void goesOnAfterEitherSideWasKilled() throws Exception {
+    void resumesAfterEitherSideIsKilled() throws Exception {
         TestAuthority authority = new TestAuthority("Authority");
         authority.write(dir, "server", authority.issue("server"));
         int port = FreePort.find();

@@ -50,7 +50,7 @@ class UnrunnableCommandIT {
     }
 
     @Test
-    void notesWhatFailedAndGoesOnUntilItIsSynchronizedAnew() throws Exception {
+    void reportsDivergenceAndContinuesUntilAFullResync() throws Exception {
         try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port())) {
             String port = Integer.toString(primary.port());
@@ -91,7 +91,7 @@ class UnrunnableCommandIT {
     }
 
     @Test
-    void stopsThereIfItIsToldTo() throws Exception {
+    void stopsAtTheCommandIfConfigured() throws Exception {
         try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port());
                 ServerChild replica = start(
@@ -110,7 +110,7 @@ class UnrunnableCommandIT {
     }
 
     @Test
-    void staysStoppedOverARestartAndKeepsWhatIsAppliedWithoutItsPrimary() throws Exception {
+    void staysStoppedAfterARestartAndKeepsAppliedWritesAsAPrimary() throws Exception {
         try (Peer primary = Peer.startInstalled("--rename-command", "APPEND", "STRANGE");
                 RespClient writes = new RespClient(primary.port())) {
             String[] replicaOf = {"--replicaof", "127.0.0.1", Integer.toString(primary.port())};

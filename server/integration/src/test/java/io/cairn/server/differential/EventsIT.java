@@ -80,7 +80,7 @@ final class EventsIT {
 
     /** Commands whose effect is random, on what leaves no choice; and events of everything that a key can come from. */
     @Test
-    void tellsWhatARealServerTellsOfRandomRemovals() throws IOException {
+    void publishesTheEventsOfARealServerForRandomRemovals() throws IOException {
         try (Peer peer = Peer.start();
                 RespClient listener = listener(peer);
                 Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, new Random(1))) {
@@ -123,7 +123,7 @@ final class EventsIT {
      * not: for RESTORE with REPLACE, and where an empty result deletes the key.
      */
     @Test
-    void tellsAsARealServerThatKeysExpiredWhichAreWritten() throws IOException {
+    void publishesTheEventsOfARealServerForWritesToExpiredKeys() throws IOException {
         try (Peer peer = Peer.start();
                 RespClient listener = listener(peer);
                 Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, new Random(1))) {

@@ -61,7 +61,7 @@ final class OrderIT {
 
     /** The transaction comes to a key that another batch has, and is begun again when that is free. */
     @Test
-    void watchedKeysAreWatchedUntilATransactionHasRunToItsEnd() throws Exception {
+    void keysStayWatchedUntilTheTransactionCompletes() throws Exception {
         try (RunningServer server = RunningServer.inMemory();
                 Holder holder = new Holder(server, "taken");
                 RawClient wire = server.connect();
@@ -96,7 +96,7 @@ final class OrderIT {
 
     /** One request waits for its key, the other until nobody else is at work. */
     @Test
-    void timesToLiveCountFromWhenACommandRunsAndNotFromWhenItBeganToWait() throws Exception {
+    void ttlsCountFromExecutionAndNotFromTheStartOfAWait() throws Exception {
         try (RunningServer server = RunningServer.inMemory();
                 Holder holder = new Holder(server, "taken");
                 RawClient one = server.connect();
@@ -160,7 +160,7 @@ final class OrderIT {
     }
 
     @Test
-    void nobodySeesHalfOfATransactionOrOfMset() throws Exception {
+    void transactionsAndMsetAreAtomic() throws Exception {
         try (RunningServer server = RunningServer.start()) {
             AtomicBoolean stop = new AtomicBoolean();
             List<FutureTask<Integer>> readers = new ArrayList<>();
@@ -205,7 +205,7 @@ final class OrderIT {
     }
 
     @Test
-    void repliesComeInOrderWhenACommandLeavesTheEventLoop() throws Exception {
+    void repliesStayInOrderWhenACommandLeavesTheEventLoop() throws Exception {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient slow = server.connect();
                 RawClient other = server.connect()) {
@@ -321,7 +321,7 @@ final class OrderIT {
     }
 
     @Test
-    void pausedClientsGoOnWhenThePauseEnds() throws IOException, InterruptedException, ExecutionException {
+    void pausedClientsResumeWhenThePauseEnds() throws IOException, InterruptedException, ExecutionException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient admin = server.connect();
                 RawClient writer = server.connect()) {
@@ -368,7 +368,7 @@ final class OrderIT {
     }
 
     @Test
-    void killedClientsAreGoneAndTheOthersStay() throws IOException {
+    void clientKillClosesOnlyTheSelectedClients() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient victim = server.connect();
                 RawClient killer = server.connect()) {
@@ -382,7 +382,7 @@ final class OrderIT {
     }
 
     @Test
-    void clientsBeyondTheLimitAreTurnedAway() throws IOException {
+    void clientsBeyondTheLimitAreRejected() throws IOException {
         try (RunningServer server = RunningServer.inMemory("--maxclients", "2", "--requirepass", "secret");
                 RawClient one = server.connect();
                 RawClient two = server.connect()) {

@@ -23,7 +23,7 @@ final class GreedyClientsIT {
 
     /** Most libraries write a whole pipeline before they read the first reply. */
     @Test
-    void aPipelineIsWrittenWholeBeforeAnyReplyIsRead() throws Exception {
+    void clientMaySendAnEntirePipelineBeforeReadingReplies() throws Exception {
         try (RunningServer server = RunningServer.start();
                 RawClient wire = server.connect()) {
             wire.call("SET", "large", LARGE);
@@ -44,7 +44,7 @@ final class GreedyClientsIT {
     }
 
     @Test
-    void whatAnHttpClientSendsIsNotRun() throws Exception {
+    void httpRequestsAreNotExecuted() throws Exception {
         try (RunningServer server = RunningServer.start();
                 RawClient web = server.connect();
                 RawClient page = server.connect();
@@ -73,7 +73,7 @@ final class GreedyClientsIT {
 
     /** Each request is small and ends; what the server has to remember of it stays. */
     @Test
-    void subscriptionsWatchedKeysAndWaitingAreCounted() throws Exception {
+    void subscriptionsWatchedKeysAndBlockingKeysAreCounted() throws Exception {
         for (String command : List.of("SUBSCRIBE", "WATCH", "BLPOP")) {
             try (RunningServer server = RunningServer.start("--maxmemory-clients", "10mb");
                     RawClient other = server.connect()) {
@@ -115,7 +115,7 @@ final class GreedyClientsIT {
 
     /** They send no more than a login may have, and do not end it. */
     @Test
-    void aCrowdThatDoesNotLogInIsInNobodysWay() throws Exception {
+    void manyUnauthenticatedClientsDoNotAffectOthers() throws Exception {
         try (RunningServer server = RunningServer.start("--maxmemory-clients", "10mb", "--requirepass", "secret");
                 RawClient other = server.connect()) {
             other.call("AUTH", "secret");
@@ -171,7 +171,7 @@ final class GreedyClientsIT {
     }
 
     @Test
-    void aClientThatLetsTooMuchWaitIsDisconnected() throws Exception {
+    void clientOverTheOutputBufferLimitIsDisconnected() throws Exception {
         try (RunningServer server = RunningServer.start("--client-output-buffer-limit", "normal 1mb 0 0");
                 RawClient reader = server.connect();
                 RawClient other = server.connect()) {
@@ -183,7 +183,7 @@ final class GreedyClientsIT {
     }
 
     @Test
-    void aClientThatSendsTooMuchBehindABlockingCommandIsDisconnected() throws Exception {
+    void clientThatSendsTooMuchAfterABlockingCommandIsDisconnected() throws Exception {
         try (RunningServer server = RunningServer.start("--client-query-buffer-limit", "1mb");
                 RawClient waiting = server.connect();
                 RawClient other = server.connect()) {
@@ -197,7 +197,7 @@ final class GreedyClientsIT {
 
     /** With a limit of one second each of these takes more than two. */
     @Test
-    void whoeverSendsOrWaitsIsNotIdle() throws Exception {
+    void sendingOrBlockedClientsAreNotIdle() throws Exception {
         try (RunningServer server = RunningServer.start();
                 RawClient paused = server.connect();
                 RawClient blocked = server.connect();
@@ -283,7 +283,7 @@ final class GreedyClientsIT {
 
     /** Publishers are slowed down while clients hold much; what they have sent is published although they do not wait. */
     @Test
-    void aSlowedPublisherMayLeave() throws Exception {
+    void throttledPublisherMayDisconnect() throws Exception {
         try (RunningServer server = RunningServer.start("--maxmemory-clients", "10mb");
                 RawClient greedy = server.connect();
                 RawClient subscriber = server.connect()) {

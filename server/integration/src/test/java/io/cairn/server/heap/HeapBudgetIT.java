@@ -102,7 +102,7 @@ final class HeapBudgetIT {
     }
 
     @Test
-    void halvesOfLargeRequestsDoNotWaitForEachOther() throws Exception {
+    void partlyReceivedLargeRequestsDoNotDeadlock() throws Exception {
         String half = VALUE.substring(0, 3 << 19);
         String[] request = {"MSET", "a", half, "b", half, "c", half};
         String text = RawClient.request(request);
@@ -130,7 +130,7 @@ final class HeapBudgetIT {
     }
 
     @Test
-    void whoLeavesGivesItsRoomBack() throws IOException {
+    void disconnectReleasesReservedMemory() throws IOException {
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient other = server.connect();
                 RawClient last = server.connect()) {
@@ -166,7 +166,7 @@ final class HeapBudgetIT {
     }
 
     @Test
-    void whoDoesNothingWhileOthersWaitIsDisconnected() throws IOException {
+    void idleClientIsDisconnectedWhileOthersWait() throws IOException {
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient idle = server.connect();
                 RawClient waits = server.connect()) {
@@ -178,7 +178,7 @@ final class HeapBudgetIT {
     }
 
     @Test
-    void whatWouldNeverFitIsRefused() throws IOException {
+    void requestLargerThanTheBudgetIsRefused() throws IOException {
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient wire = server.connect();
                 RawClient other = server.connect()) {
@@ -201,7 +201,7 @@ final class HeapBudgetIT {
     }
 
     @Test
-    void aSnapshotReadsLargeRowsWithoutAsking() throws IOException {
+    void snapshotReadsLargeRowsWithoutAReservation() throws IOException {
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient wire = server.connect()) {
             assertEquals(":1\r\n", wire.call("HSET", "h", "f", VALUE));
@@ -210,7 +210,7 @@ final class HeapBudgetIT {
     }
 
     @Test
-    void whoLeavesIsForgottenWhileItsReplyWaits() throws IOException {
+    void disconnectCancelsAPendingReplyReservation() throws IOException {
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient one = server.connect();
                 RawClient other = server.connect()) {
@@ -231,7 +231,7 @@ final class HeapBudgetIT {
     }
 
     @Test
-    void theServerEndsWhileClientsWait() throws IOException {
+    void serverShutsDownWhileClientsWait() throws IOException {
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient one = server.connect();
                 RawClient waits = server.connect();
@@ -244,7 +244,7 @@ final class HeapBudgetIT {
     }
 
     @Test
-    void manySmallElementsTakeRoomAsALargeValueDoes() throws Exception {
+    void manySmallElementsCountLikeOneLargeValue() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(6, task -> new Thread(task, "client"));
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient client = server.connect()) {
@@ -288,7 +288,7 @@ final class HeapBudgetIT {
     }
 
     @Test
-    void aCollectionIsDumpedIfThereIsRoomForItsPayload() throws IOException {
+    void collectionIsDumpedIfItsPayloadFits() throws IOException {
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient client = server.connect()) {
             Random random = new Random(7);
@@ -308,7 +308,7 @@ final class HeapBudgetIT {
     }
 
     @Test
-    void whatIsReadOnceIsCountedOnce() throws IOException {
+    void valueReadOnceIsCountedOnce() throws IOException {
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient client = server.connect()) {
             assertEquals(":1\r\n", client.call("HSET", "h", "f", VALUE));
@@ -340,7 +340,7 @@ final class HeapBudgetIT {
     }
 
     @Test
-    void aTransactionThatRunsOnceGetsNoMoreThanOthers() throws IOException {
+    void nonRetryableTransactionHasTheSameLimit() throws IOException {
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient client = server.connect()) {
             fill(client, "set", 50_000);
@@ -426,7 +426,7 @@ final class HeapBudgetIT {
     }
 
     @Test
-    void aSaveStartsOnceHoweverOftenItsTransactionBegins() throws IOException {
+    void saveStartsOnceEvenIfItsTransactionIsRetried() throws IOException {
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
                 RawClient client = server.connect()) {
             fill(client, "set", 50_000);

@@ -60,7 +60,7 @@ final class LargeIT {
     }
 
     @Test
-    void aClientThatDoesNotReadCostsLittleAndHoldsNobodyUp() throws IOException {
+    void clientThatDoesNotReadUsesLittleMemoryAndBlocksNoOthers() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient lazy = server.connect();
                 RawClient other = server.connect()) {

@@ -181,7 +181,7 @@ final class SmallHeapIT {
 
     /** None of these is large by itself. */
     @Test
-    void writesManyMiddlingValuesAtOnce() throws Exception {
+    void writesManyMediumValuesAtOnce() throws Exception {
         List<String> replies = all((client, number) -> {
             Object reply = null;
             for (int round = 0; round < 5; round++) {
@@ -389,7 +389,7 @@ final class SmallHeapIT {
 
     /** Parts of requests take more than the heap together; those that have begun are ended one after the other. */
     @Test
-    void takesManyRequestsOfWhichOnlyPartsHaveCome() throws Exception {
+    void handlesManyPartlyReceivedRequests() throws Exception {
         String request = RawClient.request("SET", "k", "v".repeat(150_000));
         List<RawClient> clients = new ArrayList<>();
         try {
@@ -447,7 +447,7 @@ final class SmallHeapIT {
 
     /** What a script writes comes from no client, which would have had to ask for it. */
     @Test
-    void refusesScriptsThatWriteMoreThanThereIsRoomFor() throws Exception {
+    void refusesScriptsWhoseWritesExceedTheBudget() throws Exception {
         String script =
                 "local v = string.rep('x', 100000) for i = 1, 1000 do redis.call('SET', ARGV[1] .. i, v .. i) end";
         for (String reply : all((client, number) -> client.call("EVAL", script, "0", "key" + number))) {
@@ -460,7 +460,7 @@ final class SmallHeapIT {
 
     /** They have a quarter of the heap together. */
     @Test
-    void endsScriptsThatTakeMuchMemory() throws Exception {
+    void abortsScriptsThatUseTooMuchMemory() throws Exception {
         List<String> scripts = List.of(
                 "local s = 'x' for i = 1, 40 do s = s .. s end",
                 "return #string.rep('x', 4e8)",

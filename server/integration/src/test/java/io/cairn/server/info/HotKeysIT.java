@@ -83,7 +83,7 @@ final class HotKeysIT {
     }
 
     @Test
-    void whatTakesLongComesFirst() throws IOException {
+    void keyWithTheMostCpuTimeRanksFirst() throws IOException {
         try (RunningServer ours = RunningServer.inMemory();
                 RawClient client = ours.connect()) {
             for (int i = 0; i < 10_000; i++) {
@@ -103,7 +103,7 @@ final class HotKeysIT {
     }
 
     @Test
-    void onlyTheSlotsAskedForCount() throws Exception {
+    void countsOnlyTheRequestedSlots() throws Exception {
         try (RunningServer ours = RunningServer.clusterNode();
                 RawClient client = ours.connect()) {
             client.call("CLUSTER", "ADDSLOTSRANGE", "0", "16383");

@@ -107,7 +107,7 @@ final class MonitorIT {
 
     /** Commands that need the disk are abandoned and begun again elsewhere: nobody is to see them twice. */
     @Test
-    void showsWhatIsBegunAgainOnce() throws IOException {
+    void showsARetriedCommandOnce() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient monitor = server.connect();
                 RawClient wire = server.connect()) {

@@ -39,7 +39,7 @@ final class OperatorsIT {
     }
 
     @Test
-    void countsKeysThatAreReadAndKeysThatAreMissed() throws IOException {
+    void countsKeyspaceHitsAndMisses() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RespClient client = new RespClient(server.port())) {
             client.call("SET", "k", "v");
@@ -54,7 +54,7 @@ final class OperatorsIT {
     }
 
     @Test
-    void primaryIsAClientThatCanBeCutOff() throws IOException {
+    void primaryLinkIsAClientThatCanBeKilled() throws IOException {
         try (RunningServer primary = RunningServer.start();
                 RawClient above = primary.connect()) {
             above.call("SET", "key", "value"); // comes with the snapshot
@@ -84,7 +84,7 @@ final class OperatorsIT {
     }
 
     @Test
-    void showsWhatAClientHasNotRead() throws IOException {
+    void showsPendingOutputOfAClient() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient slow = server.connect();
                 RawClient other = server.connect()) {
@@ -99,7 +99,7 @@ final class OperatorsIT {
     }
 
     @Test
-    void tellsHowLongCommandsTake() throws IOException {
+    void reportsCommandLatencies() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RespClient client = new RespClient(server.port())) {
             client.call("SET", "k", "v");
@@ -121,7 +121,7 @@ final class OperatorsIT {
     }
 
     @Test
-    void keepsWhatTookLong() throws IOException {
+    void latencyMonitorRecordsSlowCommands() throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory();
                 RespClient theirs = new RespClient(peer.port());

@@ -130,7 +130,7 @@ final class InterruptedLoadIT {
     }
 
     @Test
-    void goesOnInADumpFileAndTheCommandsBehindIt() throws Exception {
+    void resumesInADumpFileAndTheCommandsAfterIt() throws Exception {
         Path dump = directory.resolve("first");
         Path commands = directory.resolve("second");
         Path expected = directory.resolve("expected");
@@ -151,7 +151,7 @@ final class InterruptedLoadIT {
     }
 
     @Test
-    void goesOnInCommandsThatBeginWithNewStrings() throws Exception {
+    void resumesInCommandsThatBeginWithNewStrings() throws Exception {
         Path strings = directory.resolve("first");
         Path commands = directory.resolve("second");
         Path expected = directory.resolve("expected");

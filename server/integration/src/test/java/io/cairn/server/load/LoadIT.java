@@ -83,7 +83,7 @@ final class LoadIT {
     }
 
     @Test
-    void takesADumpFile() throws IOException {
+    void loadsADumpFile() throws IOException {
         Path dump = directory.resolve("dump.rdb");
         try (RedisProcess redis = RedisProcess.start(directory);
                 RespClient client = redis.client()) {
@@ -101,7 +101,7 @@ final class LoadIT {
     }
 
     @Test
-    void takesAppendOnlyFiles() throws IOException, InterruptedException {
+    void loadsAppendOnlyFiles() throws IOException, InterruptedException {
         Path redisFolder = Files.createDirectory(directory.resolve("redis"));
         try (RedisProcess redis = RedisProcess.start(redisFolder, "--appendonly", "yes");
                 RespClient client = redis.client()) {
@@ -141,7 +141,7 @@ final class LoadIT {
     }
 
     @Test
-    void takesLinesAsTheyAreTypedAndSaved() throws IOException {
+    void loadsInlineCommandsAsTypedAndSaved() throws IOException {
         String lines = """
                 # copied from the manual
 
@@ -162,7 +162,7 @@ final class LoadIT {
     }
 
     @Test
-    void takesSeveralFilesInTheirOrder() throws IOException {
+    void loadsSeveralFilesInOrder() throws IOException {
         Path first = Files.writeString(directory.resolve("first"), "SELECT 3\nSET a 1");
         Path second =
                 Files.writeString(directory.resolve("second"), "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n \r\n\n");
@@ -172,7 +172,7 @@ final class LoadIT {
     }
 
     @Test
-    void leavesOutWhatFailsIfToldTo() throws IOException {
+    void skipsFailedCommandsOnRequest() throws IOException {
         write("SELECT 0\nSET a 1\nLPUSH a 1\nMULTI\nSET b 1\nLPUSH b 1\nEXEC\nNONSENSE\nINCR a", UTF_8);
         assertLoads("--skip-errors", directory.resolve("commands"));
         assertTrue(told().contains("3 commands failed"), told());
@@ -194,7 +194,7 @@ final class LoadIT {
     }
 
     @Test
-    void saysWhatIsWrongAndWhereAndLeavesNothing() throws IOException {
+    void reportsErrorAndPositionAndLeavesNoData() throws IOException {
         String set = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n";
         String[][] wrong = {
             {"", "is empty"},
@@ -231,13 +231,13 @@ final class LoadIT {
     }
 
     @Test
-    void takesAnEndThatIsMissingIfToldTo() throws IOException {
+    void acceptsATruncatedFileOnRequest() throws IOException {
         assertLoads("--truncated", write("SET k v\nMULTI\nSET k w", UTF_8));
         assertHolds("k", "v");
     }
 
     @Test
-    void leavesDataAloneUnlessToldToReplaceIt() throws IOException {
+    void replacesExistingDataOnlyOnRequest() throws IOException {
         Path commands = write("SET new 1", UTF_8);
         try (RunningServer server =
                         RunningServer.start("--dir", directory.resolve("data").toString());
@@ -253,7 +253,7 @@ final class LoadIT {
     }
 
     @Test
-    void aServerDoesNotAskForFilesInItsFolderThatWereLoaded() throws IOException {
+    void recordsLoadedFilesInTheDataDirectoryAsKnown() throws IOException {
         Path file = directory.resolve("data/appendonly.aof");
         Files.createDirectories(file.getParent());
         assertLoads(Files.writeString(file, "SET k v"));
@@ -262,7 +262,7 @@ final class LoadIT {
     }
 
     @Test
-    void takesTheFolderOfAServerThatHadNothingToKeep() throws IOException {
+    void loadsIntoTheDirectoryOfAnEmptyServer() throws IOException {
         assertHolds();
         assertHolds();
         assertLoads(write("SET k v", UTF_8));

@@ -59,7 +59,7 @@ final class MaxMemoryIT {
     }
 
     @Test
-    void evictsAnyKeyAndLogsItAndTellsIt() throws Exception {
+    void evictsAnyKeyAndLogsAndPublishesTheEviction() throws Exception {
         try (RunningServer server = RunningServer.start(
                         "--engine",
                         "memory",
@@ -88,7 +88,7 @@ final class MaxMemoryIT {
 
     /** The number in the payload of RESTORE saves waiting. */
     @Test
-    void readingAKeyIsNoUseOfItWhereChangesCount() throws IOException {
+    void readsDoNotResetIdleTimeUnderLrm() throws IOException {
         try (RunningServer server = RunningServer.inMemory("--maxmemory-policy", "allkeys-lrm");
                 RespClient client = new RespClient(server.port())) {
             client.succeed("SET", "k", "v");
@@ -103,7 +103,7 @@ final class MaxMemoryIT {
     }
 
     @Test
-    void evictsOnlyKeysThatExpireIfToldSo() throws IOException {
+    void volatilePolicyEvictsOnlyKeysWithATtl() throws IOException {
         for (String policy :
                 new String[] {"volatile-lru", "volatile-lrm", "volatile-lfu", "volatile-random", "volatile-ttl"}) {
             try (RunningServer server =
@@ -126,7 +126,7 @@ final class MaxMemoryIT {
     }
 
     @Test
-    void tellsWhoWaitsForAnEvictedStreamThatItIsGone() throws IOException {
+    void unblocksReadersOfAnEvictedStream() throws IOException {
         try (RunningServer server = RunningServer.inMemory(
                         "--maxmemory", Long.toString(LIMIT), "--maxmemory-policy", "volatile-ttl");
                 RawClient waiting = server.connect();
@@ -171,7 +171,7 @@ final class MaxMemoryIT {
     }
 
     @Test
-    void tellsHowKeysAreUsed() throws IOException {
+    void reportsIdleTimeAndFrequency() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RunningServer onDisk = RunningServer.start();
                 RawClient wire = server.connect();

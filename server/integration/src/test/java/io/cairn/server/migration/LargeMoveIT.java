@@ -120,7 +120,7 @@ final class LargeMoveIT {
     }
 
     @Test
-    void valuesOfAllTypesArriveAsTheyWere() throws IOException {
+    void valuesOfAllTypesArriveUnchanged() throws IOException {
         FixedCluster cluster = new FixedCluster();
         try (RunningServer one = source(cluster);
                 RunningServer other = target();
@@ -265,7 +265,7 @@ final class LargeMoveIT {
     }
 
     @Test
-    void aValueThatIsWrittenAllTheTimeMovesAtOnce() throws Exception {
+    void continuouslyWrittenValueMigratesInOnePass() throws Exception {
         FixedCluster cluster = new FixedCluster();
         try (RunningServer one = source(cluster);
                 RunningServer other = target();
@@ -308,7 +308,7 @@ final class LargeMoveIT {
     }
 
     @Test
-    void whatArrivesMustBeWhatIsSaidOfIt() throws IOException {
+    void renameAskingValidatesItsArguments() throws IOException {
         try (RunningServer node = target();
                 RawClient wire = node.connect()) {
             wire.call("ASKING");
@@ -434,7 +434,7 @@ final class LargeMoveIT {
     }
 
     @Test
-    void aStreamMovesAtOnceWhileConsumersWorkOnIt() throws Exception {
+    void streamWithActiveConsumersMigratesInOnePass() throws Exception {
         FixedCluster cluster = new FixedCluster();
         try (RunningServer one = source(cluster);
                 RunningServer other = target();

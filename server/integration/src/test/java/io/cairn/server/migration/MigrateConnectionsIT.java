@@ -15,7 +15,7 @@ final class MigrateConnectionsIT {
 
     /** A target that has just started may be slower than the time limit: to break off then would leave the key on both sides. */
     @Test
-    void anAnswerIsAwaitedBeyondAShortLimit() throws IOException {
+    void waitsForTheReplyBeyondAShortTimeout() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient wire = server.connect();
                 FakeTarget target = new FakeTarget(command -> {
@@ -29,7 +29,7 @@ final class MigrateConnectionsIT {
     }
 
     @Test
-    void aConnectionIsKeptAndWhatItHasSelected() throws IOException {
+    void reusesTheConnectionAndItsSelectedDatabase() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect();
                 FakeTarget target =
@@ -46,7 +46,7 @@ final class MigrateConnectionsIT {
     }
 
     @Test
-    void aConnectionThatWasClosedMeanwhileIsMadeAnew() throws IOException {
+    void reconnectsIfTheCachedConnectionWasClosed() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect()) {
             try (FakeTarget target = new FakeTarget(command -> {

@@ -104,7 +104,7 @@ final class MigrateIT {
     // ---- values of all types, to and fro
 
     @Test
-    void valuesSurviveTheWayThroughARealServerAndBack() throws IOException {
+    void valuesSurviveARoundTripThroughARealServer() throws IOException {
         try (Peer peer = Peer.startInstalled();
                 RunningServer one = RunningServer.start();
                 RunningServer other = RunningServer.inMemory();
@@ -161,7 +161,7 @@ final class MigrateIT {
      * not be deleted.
      */
     @Test
-    void aKeyOfASlotThatMovesIsHeldUntilItHasMoved() throws Exception {
+    void keyOfAMigratingSlotIsLockedUntilItHasMoved() throws Exception {
         FixedCluster cluster = new FixedCluster();
         AtomicReference<CompletableFuture<String>> deletion = new AtomicReference<>();
         try (RunningServer server = RunningServer.inCluster(slots -> cluster);
@@ -196,7 +196,7 @@ final class MigrateIT {
 
     /** New entries are added there from now on. */
     @Test
-    void whoReadsInAGroupIsSentAfterTheStream() throws IOException {
+    void blockedGroupReaderIsRedirectedWhenTheStreamMigrates() throws IOException {
         FixedCluster cluster = new FixedCluster();
         try (RunningServer server = RunningServer.inCluster(slots -> cluster);
                 RawClient wire = server.connect();
@@ -224,7 +224,7 @@ final class MigrateIT {
 
     /** A real server has no name for what is on its way, so it gets each at once. */
     @Test
-    void largeCollectionsLeaveANodeOfAClusterWhole() throws IOException {
+    void largeCollectionsMigrateIntactFromAClusterNode() throws IOException {
         try (Peer peer = Peer.startInstalled();
                 RunningServer one = clusterNode();
                 RawClient wire = one.connect();
@@ -243,7 +243,7 @@ final class MigrateIT {
 
     /** Each at once: outside of a cluster clients may read it there before it is gone here. */
     @Test
-    void largeCollectionsSurviveTheWayThroughARealServerAndBack() throws IOException {
+    void largeCollectionsSurviveARoundTripThroughARealServer() throws IOException {
         try (Peer peer = Peer.startInstalled();
                 RunningServer one = RunningServer.start();
                 RawClient wire = one.connect();
@@ -316,7 +316,7 @@ final class MigrateIT {
     }
 
     @Test
-    void aLargeCollectionThatIsReplacedOnItsWayIsSentAgain() throws IOException {
+    void largeCollectionReplacedInFlightIsSentAgain() throws IOException {
         try (RunningServer server = clusterNode();
                 RawClient wire = server.connect();
                 RawClient other = server.connect()) {
@@ -345,7 +345,7 @@ final class MigrateIT {
 
     /** There is no second round for a copy that was taken, but for one that was not. */
     @Test
-    void aLargeCollectionThatIsReplacedWhileItIsCopiedIsThereAsAWhole() throws IOException {
+    void largeCollectionReplacedDuringCopyArrivesComplete() throws IOException {
         try (RunningServer server = clusterNode();
                 RawClient wire = server.connect();
                 RawClient other = server.connect()) {
@@ -361,7 +361,7 @@ final class MigrateIT {
 
     /** It may expire at the target while this process stands still, and come to be again with the next piece. */
     @Test
-    void aLargeCollectionOfWhichPiecesWereLostStays() throws IOException {
+    void sourceKeepsALargeCollectionIfTheTargetLostChunks() throws IOException {
         try (RunningServer server = clusterNode();
                 RawClient wire = server.connect();
                 FakeTarget target =
@@ -437,7 +437,7 @@ final class MigrateIT {
     // ---- what others do meanwhile
 
     @Test
-    void keyThatIsModifiedOnItsWayIsSentAgain() throws IOException {
+    void keyModifiedInFlightIsSentAgain() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect();
                 RawClient other = server.connect()) {
@@ -465,7 +465,7 @@ final class MigrateIT {
 
     /** That a stream gets a group is no modification for WATCH, but the group must not be left behind. */
     @Test
-    void streamThatGetsAGroupOnItsWayIsSentAgain() throws IOException {
+    void streamThatGetsAGroupInFlightIsSentAgain() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect();
                 RawClient other = server.connect()) {
@@ -486,7 +486,7 @@ final class MigrateIT {
     }
 
     @Test
-    void keyThatIsModifiedAllTheTimeIsHeldAtLast() throws IOException {
+    void continuouslyModifiedKeyIsEventuallyLocked() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect();
                 RawClient other = server.connect()) {
@@ -509,7 +509,7 @@ final class MigrateIT {
     }
 
     @Test
-    void aHashWhoseFieldsExpireStaysIfTheTargetDoesNotKnowSuch() throws IOException {
+    void sourceKeepsAHashIfTheTargetLacksFieldExpiry() throws IOException {
         try (Peer target = Peer.startInstalled();
                 RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect();
@@ -533,7 +533,7 @@ final class MigrateIT {
     }
 
     @Test
-    void nobodyIsHeldUpByATargetThatDoesNotAnswer() throws IOException {
+    void unresponsiveTargetBlocksNoOtherClient() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient wire = server.connect();
                 RawClient other = server.connect();
@@ -576,7 +576,7 @@ final class MigrateIT {
 
     /** What consumers do is no modification for clients that watch the stream. */
     @Test
-    void aStreamOfWhichEntriesAreAcknowledgedOnItsWayIsSentAgain() throws IOException {
+    void streamAcknowledgedInFlightIsSentAgain() throws IOException {
         AtomicInteger restores = new AtomicInteger();
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect();
@@ -611,7 +611,7 @@ final class MigrateIT {
     }
 
     @Test
-    void aKeyThatIsDeletedMeanwhileIsNotDeletedTwice() throws IOException {
+    void keyDeletedInFlightIsNotDeletedTwice() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect();
                 RawClient other = server.connect();
@@ -628,7 +628,7 @@ final class MigrateIT {
     }
 
     @Test
-    void aKeyThatIsDeletedMeanwhileIsTakenBackFromTheTarget() throws IOException {
+    void keyDeletedInFlightIsRemovedFromTheTarget() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect();
                 RawClient other = server.connect();

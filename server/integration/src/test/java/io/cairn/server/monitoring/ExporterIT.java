@@ -75,7 +75,7 @@ final class ExporterIT {
     }
 
     @Test
-    void tellsWhatTheExporterTells() throws IOException {
+    void reportsTheSameMetricsAsTheExporter() throws IOException {
         int metrics = FreePort.find();
         int replicaMetrics = FreePort.find();
         try (RunningServer server = RunningServer.start("--metrics-port", Integer.toString(metrics));
@@ -97,7 +97,7 @@ final class ExporterIT {
     }
 
     @Test
-    void tellsOfAClusterWhatTheExporterTells() throws IOException {
+    void reportsTheSameClusterMetricsAsTheExporter() throws IOException {
         int metrics = FreePort.find();
         try (RunningServer server = RunningServer.clusterNode("--metrics-port", Integer.toString(metrics));
                 RespClient client = new RespClient(server.port())) {

@@ -54,7 +54,7 @@ final class PortIT {
         "'GET /etc/passwd HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n', 404 Not Found",
         "'GET /../page.css HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n', 404 Not Found",
     })
-    void refusesWhatItIsNotFor(String request, String status) throws IOException {
+    void refusesUnsupportedRequests(String request, String status) throws IOException {
         int port = FreePort.find();
         try (RunningServer server = RunningServer.start("--metrics-port", Integer.toString(port))) {
             assertStatus(status, send(port, request));
@@ -79,7 +79,7 @@ final class PortIT {
     }
 
     @Test
-    void whoAsksNothingMakesRoomForOthers() throws IOException {
+    void idleConnectionsAreClosedToAdmitNewOnes() throws IOException {
         int port = FreePort.find();
         List<Socket> idle = new ArrayList<>();
         try (RunningServer server = RunningServer.start("--metrics-port", Integer.toString(port))) {
@@ -96,7 +96,7 @@ final class PortIT {
     }
 
     @Test
-    void movesWhileTheServerRuns() throws IOException {
+    void portCanChangeAtRunTime() throws IOException {
         int port = FreePort.find();
         int next = FreePort.find();
         try (RunningServer server = RunningServer.start();
@@ -181,7 +181,7 @@ final class PortIT {
     }
 
     @Test
-    void aPortInUseIsSaidInOneLine() throws IOException {
+    void portInUseIsReportedInOneLine() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String port = Integer.toString(taken.getLocalPort());
             ConfigException refused =

@@ -82,7 +82,7 @@ final class PrometheusIT {
     }
 
     @Test
-    void alarmsFireAtWhatTheyWarnOf() throws Exception {
+    void alertsFireOnTheirConditions() throws Exception {
         Path test = directory.resolve("alarms-test.yml");
         Files.copy(ALARMS.resolve("alarms.yml"), directory.resolve("alarms.yml"));
         try (var series = Objects.requireNonNull(PrometheusIT.class.getResourceAsStream("alarms-test.yml"))) {
@@ -96,7 +96,7 @@ final class PrometheusIT {
     }
 
     @Test
-    void realStatesMakeAlarmsFireAndEachPanelHasData() throws IOException {
+    void realStatesFireAlertsAndEachPanelHasData() throws IOException {
         int port = FreePort.find();
         String metrics = metricsPort();
         String fullMetrics = metricsPort();

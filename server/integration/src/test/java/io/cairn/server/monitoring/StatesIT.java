@@ -50,7 +50,7 @@ final class StatesIT {
 
     /** Without its field a problem would not be seen, and the server be ready. */
     @Test
-    void readinessLooksWhereProblemsAreTold() throws IOException {
+    void readinessSectionsContainTheFieldsThatItChecks() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RespClient client = new RespClient(server.port())) {
             StringBuilder told = new StringBuilder();
@@ -104,7 +104,7 @@ final class StatesIT {
     }
 
     @Test
-    void whatUsersWroteStaysTextAndSecretsStayAway() throws IOException {
+    void userInputIsEscapedAndSecretsAreHidden() throws IOException {
         int metrics = FreePort.find();
         try (RunningServer server = RunningServer.start(
                         "--metrics-port", Integer.toString(metrics), "--slowlog-log-slower-than", "0");

@@ -40,7 +40,7 @@ final class UnixSocketIT {
     }
 
     @Test
-    void itsClientsAreOnThisMachine() throws IOException {
+    void itsClientsCountAsLocal() throws IOException {
         Path path = directory.resolve("cairn.sock");
         try (RunningServer server = RunningServer.inMemory(
                         "--unixsocket",

@@ -234,7 +234,7 @@ final class BadDiskIT {
 
     /** RocksDB takes nothing more after such errors, and the log nothing after a failed sync, until they are opened anew. */
     @Test
-    void writesComeBackByThemselvesWithNothingLost() throws Exception {
+    void writesResumeAutomaticallyWithoutDataLoss() throws Exception {
         List<Integer> acknowledged = new ArrayList<>();
         try (RedisProcess replica = RedisProcess.start(directory);
                 RespClient there = replica.client();

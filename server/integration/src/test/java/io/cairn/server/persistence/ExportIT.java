@@ -43,7 +43,7 @@ final class ExportIT {
     }
 
     @Test
-    void hasFunctionsAloneIfAskedFor() throws Exception {
+    void exportsOnlyFunctionsOnRequest() throws Exception {
         try (RunningServer server = RunningServer.start();
                 RawClient wire = server.connect()) {
             assertEquals("$3\r\nlib\r\n", wire.call("FUNCTION", "LOAD", CODE));
@@ -54,7 +54,7 @@ final class ExportIT {
     }
 
     @Test
-    void isOfPartsThatExist() throws IOException {
+    void refusesAnUnsupportedFilter() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient wire = server.connect()) {
             assertEquals(

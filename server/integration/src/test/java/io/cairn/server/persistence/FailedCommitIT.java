@@ -254,7 +254,7 @@ final class FailedCommitIT {
     }
 
     @Test
-    void answersTheWritesOfTheTurnWithTheError() throws IOException {
+    void answersAllWritesOfTheBatchWithTheError() throws IOException {
         FailingStore store = new FailingStore();
         serve(store, Durability.NONE, (port, network, waiters) -> {
             try (RawClient wire = new RawClient(port)) {
@@ -265,7 +265,7 @@ final class FailedCommitIT {
 
     /** Memory outside the heap may be at an end, which does not end the process. */
     @Test
-    void answersTheWritesOfTheTurnWithAnErrorWhereThereIsNoMemoryToCommitThem() throws IOException {
+    void answersAllWritesOfTheBatchWithAnErrorIfTheCommitRunsOutOfMemory() throws IOException {
         FailingStore store = new FailingStore();
         serve(store, Durability.NONE, (port, network, waiters) -> {
             try (RawClient wire = new RawClient(port)) {
@@ -280,7 +280,7 @@ final class FailedCommitIT {
 
     /** There is one disk thread: if it did not outlive the error, no client that comes behind would be answered. */
     @Test
-    void answersACommandThatBreaksDownAndGoesOn() throws IOException {
+    void reportsAnInternalErrorAndKeepsServing() throws IOException {
         serve(new FailingStore(), Durability.NONE, (port, network, waiters) -> {
             try (RawClient wire = new RawClient(port)) {
                 assertEquals("+OK\r\n", wire.call("SET", "a", "1"));
@@ -293,7 +293,7 @@ final class FailedCommitIT {
     }
 
     @Test
-    void readsGoOnAfterTheLogFailedAndNothingUnsyncedIsAcknowledged() throws IOException {
+    void readsContinueAfterAWalFailureAndNothingUnsyncedIsAcknowledged() throws IOException {
         NeverDurable log = new NeverDurable();
         serve(new FailingStore(), log, (port, network, waiters) -> {
             try (RawClient writer = new RawClient(port)) {
@@ -311,7 +311,7 @@ final class FailedCommitIT {
 
     /** The client that waited is told of the failure as well as the one that pushed: nothing was moved. */
     @Test
-    void answersWhomTheTurnServedWithTheError() throws IOException {
+    void answersBlockedClientsServedByTheBatchWithTheError() throws IOException {
         FailingStore store = new FailingStore();
         serve(store, Durability.NONE, (port, network, waiters) -> {
             try (RawClient waiting = new RawClient(port);
@@ -331,7 +331,7 @@ final class FailedCommitIT {
     }
 
     @Test
-    void writesComeBackWhenTheRowsHaveRoomAgain() throws IOException {
+    void writesResumeWhenTheRowStoreHasSpaceAgain() throws IOException {
         FailingStore store = new FailingStore();
         try (Wal log = Wal.open(new SimulatedDirectory(1), WalOptions.defaults(), () -> 0, 0, () -> ID)) {
             serve(store, log, Durability.NONE, (port, network, waiters) -> {
@@ -348,7 +348,7 @@ final class FailedCommitIT {
 
     /** They hold no keys and no thread meanwhile: on one event loop and one disk thread everybody else is answered. */
     @Test
-    void writersWaitForASlowDiskAndNobodyElseDoes() throws IOException {
+    void onlyWritersWaitForASlowDisk() throws IOException {
         FailingStore store = new FailingStore();
         serve(store, Durability.NONE, (port, network, waiters) -> {
             try (RawClient writer = new RawClient(port);
@@ -384,7 +384,7 @@ final class FailedCommitIT {
     /** The next start finds them there, so an error would be as wrong as an answer. */
     @ParameterizedTest
     @ValueSource(strings = {"SET", "SETALONE"})
-    void endsTheConnectionsOfThoseWhoseWritesReachedTheLog(String command) throws IOException {
+    void disconnectsClientsWhoseWritesReachedTheWal(String command) throws IOException {
         FailingStore store = new FailingStore();
         try (Wal log = Wal.open(new SimulatedDirectory(1), WalOptions.defaults(), () -> 0, 0, () -> ID)) {
             serve(store, log, Durability.NONE, (port, network, waiters) -> {

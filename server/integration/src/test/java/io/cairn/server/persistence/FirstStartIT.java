@@ -138,7 +138,7 @@ final class FirstStartIT {
     }
 
     @Test
-    void keepsWhatIsDueInTheSnapshotForTheCommandsBehindIt() throws IOException {
+    void keepsExpiredKeysOfThePreambleForTheCommandsAfterIt() throws IOException {
         write(
                 "appendonly.aof",
                 snapshot(true, "kept", "v", 1000),
@@ -149,7 +149,7 @@ final class FirstStartIT {
     }
 
     @Test
-    void leavesOutWhatIsDueInADumpFile() throws IOException {
+    void skipsExpiredKeysInADumpFile() throws IOException {
         write("dump.rdb", snapshot(false, "due", "v", 1000));
         assertServes("");
         assertEquals(1, told("keys=0 "));
@@ -186,7 +186,7 @@ final class FirstStartIT {
     }
 
     @Test
-    void hidesWhatHasExpiredSince() throws IOException {
+    void hidesKeysThatHaveExpiredSince() throws IOException {
         write(
                 "appendonly.aof",
                 FIRST,
@@ -199,7 +199,7 @@ final class FirstStartIT {
     // ---- ends that are missing
 
     @Test
-    void leavesOutACommandThatWasCutOff() throws IOException {
+    void skipsATruncatedCommand() throws IOException {
         Path file = write("appendonly.aof", FIRST, LAST.substring(0, LAST.length() - 1));
         byte[] before = Files.readAllBytes(file);
         assertServes("first");
@@ -209,14 +209,14 @@ final class FirstStartIT {
     }
 
     @Test
-    void leavesOutATransactionThatWasCutOff() throws IOException {
+    void skipsATruncatedTransaction() throws IOException {
         write("appendonly.aof", FIRST, request("MULTI"), LAST, request("DEL", "first"));
         assertServes("first");
         assertEquals(1, told(" begins at position " + FIRST.length()));
     }
 
     @Test
-    void refusesACutOffEndIfToldTo() throws IOException {
+    void refusesATruncatedFileIfConfigured() throws IOException {
         write("appendonly.aof", FIRST, LAST.substring(0, 9));
         IOException refusal = assertThrows(
                 IOException.class, () -> start("--aof-load-truncated", "no").close());
@@ -229,7 +229,7 @@ final class FirstStartIT {
     // ---- damage
 
     @Test
-    void refusesATearThatIsNotTheEnd() throws IOException {
+    void refusesATornCommandInTheMiddle() throws IOException {
         for (int left = 1; left < LAST.length(); left++) {
             String torn = LAST.substring(0, left);
             Path file = write("appendonly.aof", FIRST, torn, request("SET", "k", "v"), request("SET", "l", "v"));
@@ -241,13 +241,13 @@ final class FirstStartIT {
     }
 
     @Test
-    void refusesALengthThatReachesBehindTheEnd() throws IOException {
+    void refusesALengthThatExtendsPastTheEnd() throws IOException {
         Path file = write("appendonly.aof", FIRST, "*3\r\n$3\r\nSET\r\n$4\r\nlost\r\n$900\r\nv\r\n", LAST);
         assertRefused(file, file.toString(), "position " + FIRST.length());
     }
 
     @Test
-    void refusesWhatIsNoCommand() throws IOException {
+    void refusesMalformedCommands() throws IOException {
         Path file = write("appendonly.aof", FIRST, "garbage\r\n", LAST);
         assertRefused(file, file.toString(), "position " + FIRST.length());
     }
@@ -259,19 +259,19 @@ final class FirstStartIT {
     }
 
     @Test
-    void refusesCommandsThatItCannotRunByName() throws IOException {
+    void refusesUnsupportedCommandsByName() throws IOException {
         Path file = write("appendonly.aof", FIRST, request("JSON.SET", "k", "$", "1"), LAST);
         assertRefused(file, file.toString(), "position " + FIRST.length(), "JSON.SET");
     }
 
     @Test
-    void refusesCommandsThatWouldWait() throws IOException {
+    void refusesCommandsThatWouldBlock() throws IOException {
         Path file = write("appendonly.aof", FIRST, request("BLPOP", "nothing", "0"), LAST);
         assertRefused(file, file.toString(), "position " + FIRST.length(), "BLPOP");
     }
 
     @Test
-    void refusesADamagedSnapshot() throws IOException {
+    void refusesACorruptSnapshot() throws IOException {
         String whole = snapshot(true, "k", "v", 0);
         Path file = write("appendonly.aof", whole.substring(0, whole.length() - 9));
         assertRefused(file, file.toString());
@@ -306,7 +306,7 @@ final class FirstStartIT {
     // ---- several
 
     @Test
-    void appendOnlyFilesGoBeforeTheDumpFile() throws IOException {
+    void appendOnlyFilesTakePrecedenceOverTheDumpFile() throws IOException {
         write("dump.rdb", snapshot(false, "old", "v", 0));
         write("appendonly.aof", FIRST);
         assertServes("first");
@@ -316,7 +316,7 @@ final class FirstStartIT {
     }
 
     @Test
-    void theDumpFileGoesFirstIfAppendonlyIsSwitchedOff() throws IOException {
+    void dumpFileTakesPrecedenceIfAppendonlyIsOff() throws IOException {
         write("dump.rdb", snapshot(false, "old", "v", 0));
         write("appendonly.aof", FIRST);
         assertServes("old", "--appendonly", "no");
@@ -329,14 +329,14 @@ final class FirstStartIT {
     }
 
     @Test
-    void anEmptyAppendOnlyFileDoesNotStandInFrontOfADumpFile() throws IOException {
+    void emptyAppendOnlyFileDoesNotHideADumpFile() throws IOException {
         write("dump.rdb", snapshot(false, "old", "v", 0));
         write("appendonly.aof");
         assertServes("old");
     }
 
     @Test
-    void anOwnDumpFileWithoutKeysDoesNotStandInFrontOfAppendOnlyFiles() throws IOException {
+    void ownEmptyDumpFileDoesNotHideAppendOnlyFiles() throws IOException {
         try (RunningServer server = start();
                 RawClient wire = server.connect()) {
             wire.call("SAVE");
@@ -346,7 +346,7 @@ final class FirstStartIT {
     }
 
     @Test
-    void whatItSavedItselfGoesFirstWithoutALog() throws IOException {
+    void ownDumpFileTakesPrecedenceWithoutAWal() throws IOException {
         write("appendonly.aof", FIRST);
         try (RunningServer server = start("--engine", "memory", "--wal", "no");
                 RawClient wire = server.connect()) {
@@ -360,7 +360,7 @@ final class FirstStartIT {
     }
 
     @Test
-    void tellsOnceOfFilesThatArePutBesideData() throws IOException {
+    void warnsOnceAboutFilesAddedToAnExistingDataDirectory() throws IOException {
         try (RunningServer server = start();
                 RawClient wire = server.connect()) {
             wire.call("SET", "own", "v");
@@ -378,7 +378,7 @@ final class FirstStartIT {
     }
 
     @Test
-    void loadsWhatIsNamed() throws IOException {
+    void loadsTheGivenDirectoryManifestOrFile() throws IOException {
         write("appendonly.aof", FIRST);
         write("elsewhere/1.aof", LAST);
         Path manifest = write("elsewhere/x.manifest", "file 1.aof seq 1 type i\n");

@@ -137,7 +137,7 @@ final class LoadingIT {
 
     /** Sentinels ask for it, and would make a primary of it. */
     @Test
-    void aReplicaSaysThatItIsOneWhileItLoads() throws Exception {
+    void replicaReportsItsRoleWhileItLoads() throws Exception {
         writeAppendOnlyFile();
         int primary = FreePort.find();
         try (SlowStart start = new SlowStart("--appendonly", "yes", "--replicaof", "127.0.0.1 " + primary);
@@ -167,7 +167,7 @@ final class LoadingIT {
 
     /** Connections that come at the very moment in which a start or a server ends are answered or closed: none is forgotten. */
     @Test
-    void nobodyIsForgottenWhenItBeginsAndEnds() throws Exception {
+    void noConnectionHangsDuringStartupOrShutdown() throws Exception {
         writeAppendOnlyFile();
         AtomicBoolean ended = new AtomicBoolean();
         CountDownLatch answered = new CountDownLatch(4);

@@ -35,7 +35,7 @@ class SnapshotIT {
     }
 
     @Test
-    void savesAsOftenAsTheConfigurationSays() throws IOException {
+    void savesAtTheConfiguredSavePoints() throws IOException {
         try (RunningServer server = RunningServer.start("--save", "1 2");
                 RawClient wire = server.connect()) {
             Path dump = server.directory().resolve("dump.rdb");
@@ -53,7 +53,7 @@ class SnapshotIT {
 
     /** Nobody waits for a dump file that a save point asks for. */
     @Test
-    void aDumpFileThatIsDueGivesWayToWrites() throws IOException {
+    void scheduledSaveIsSkippedWhileDiskSpaceIsLow() throws IOException {
         try (RunningServer server = RunningServer.start("--save", "1 1");
                 RawClient wire = server.connect()) {
             wire.call("SET", "a", "1");
@@ -69,7 +69,7 @@ class SnapshotIT {
 
     /** Backups are often taken there, and there may be no change for long. */
     @Test
-    void aReplicaSavesWhatItHasSynchronized() throws IOException {
+    void replicaSavesAfterAFullResync() throws IOException {
         try (RunningServer primary = RunningServer.start();
                 RawClient wire = primary.connect()) {
             wire.call("SET", "a", "1");
@@ -81,7 +81,7 @@ class SnapshotIT {
     }
 
     @Test
-    void anEndSavesWhereSavesAreAskedForAndNobodySaysOtherwise() throws Exception {
+    void shutdownSavesWithSavePointsUnlessNosaveIsGiven() throws Exception {
         for (String end : new String[] {"SHUTDOWN", "SHUTDOWN NOSAVE", "signal"}) {
             try (RunningServer server = RunningServer.start("--save", "900 1");
                     RawClient wire = server.connect()) {
@@ -118,7 +118,7 @@ class SnapshotIT {
     }
 
     @Test
-    void shutdownIsRefusedIfWhatItShallSaveCannotBe() throws IOException {
+    void shutdownIsRefusedIfTheSaveFails() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect()) {
             Files.createDirectories(server.directory().resolve("dump.rdb").resolve("in the way"));
@@ -129,7 +129,7 @@ class SnapshotIT {
     }
 
     @Test
-    void shutdownSavesWhatIsAnsweredMeanwhileAlsoDuringABackgroundSave() throws Exception {
+    void shutdownSavesAllAcknowledgedWritesEvenDuringABackgroundSave() throws Exception {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect()) {
             fill(wire);
@@ -164,7 +164,7 @@ class SnapshotIT {
     }
 
     @Test
-    void serverThatEndsGivesABackgroundSaveUp() throws IOException {
+    void shutdownAbortsABackgroundSave() throws IOException {
         Logger logger = (Logger) LoggerFactory.getLogger("io.cairn.server.persistence");
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
@@ -188,7 +188,7 @@ class SnapshotIT {
     }
 
     @Test
-    void startDeletesWhatCrashesLeftOfSaves(@TempDir Path directory) throws IOException {
+    void startupDeletesTemporaryFilesOfCrashedSaves(@TempDir Path directory) throws IOException {
         Path left = Files.writeString(directory.resolve("temp-999999999.rdb"), "half");
         Path someones = Files.writeString(directory.resolve("temp-" + parent() + ".rdb"), "half");
         Path backup = Files.writeString(directory.resolve("temp-old.rdb"), "whole");

@@ -207,7 +207,7 @@ class ConfigCheckTest {
     }
 
     @Test
-    void printsJsonAndTellsTheOutcomesApart() throws IOException {
+    void printsJsonAndDistinguishesTheOutcomes() throws IOException {
         String file = file("timeout \u001B");
         assertEquals(3, run("config", "check", file, "--json"));
         assertEquals(

@@ -55,7 +55,7 @@ final class KeyEventsIT {
     }
 
     @Test
-    void newKeysAreToldBesideAllOtherEvents() throws Exception {
+    void newKeyEventIsPublishedAlongWithOtherEvents() throws Exception {
         try (RunningServer server = RunningServer.start("--notify-keyspace-events", "KAn");
                 RawClient listener = server.connect();
                 RawClient writer = server.connect()) {
@@ -67,7 +67,7 @@ final class KeyEventsIT {
     }
 
     @Test
-    void bothChannelsAreToldInTheOrderOfChangesAndOnlyWhatHappened() throws Exception {
+    void bothChannelsGetOnlyActualChangesInOrder() throws Exception {
         try (RunningServer server = RunningServer.start("--notify-keyspace-events", "KEA");
                 RawClient listener = server.connect();
                 RawClient writer = server.connect()) {
@@ -102,7 +102,7 @@ final class KeyEventsIT {
     }
 
     @Test
-    void primaryTellsWhenItDeletesWhatExpiredAndReplicasTellWhatTheyApply() throws Exception {
+    void primaryPublishesExpiryAndReplicasPublishAppliedWrites() throws Exception {
         try (RunningServer primary = RunningServer.start("--notify-keyspace-events", "Ex");
                 RunningServer replica = RunningServer.start(
                         "--notify-keyspace-events",

@@ -176,7 +176,7 @@ final class PubsubIT {
     }
 
     @Test
-    void whoHearsItselfInATransactionDoesSoBehindItsReply() throws Exception {
+    void ownMessageInATransactionFollowsItsReply() throws Exception {
         try (RunningServer server = RunningServer.start();
                 RawClient wire = server.connect()) {
             wire.call("HELLO", "3");
@@ -328,7 +328,7 @@ final class PubsubIT {
     }
 
     @Test
-    void ownMessageComesThoughTheSubscriptionEndsInTheSamePipeline() throws Exception {
+    void ownMessageArrivesEvenIfTheSubscriptionEndsInTheSamePipeline() throws Exception {
         try (RunningServer server = RunningServer.start();
                 RawClient wire = server.connect()) {
             wire.call("HELLO", "3");
@@ -348,7 +348,7 @@ final class PubsubIT {
     }
 
     @Test
-    void clientThatGoesAwayIsForgotten() throws Exception {
+    void disconnectedClientIsUnsubscribed() throws Exception {
         try (RunningServer server = RunningServer.start();
                 RawClient stays = server.connect()) {
             try (RawClient goes = server.connect()) {
@@ -366,7 +366,7 @@ final class PubsubIT {
     }
 
     @Test
-    void subscribersOfAReplicaHearWhatIsPublishedAtThePrimary() throws Exception {
+    void subscribersOfAReplicaReceiveMessagesPublishedOnThePrimary() throws Exception {
         try (RunningServer primary = RunningServer.start();
                 RunningServer replica =
                         RunningServer.start("--replicaof", "127.0.0.1", Integer.toString(primary.port()));

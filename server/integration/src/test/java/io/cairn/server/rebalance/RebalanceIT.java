@@ -127,7 +127,7 @@ class RebalanceIT {
     }
 
     @Test
-    void worksWhereNodesKeepNoMovesThatHaveEnded() throws IOException, InterruptedException {
+    void worksIfNodesKeepNoMigrationLog() throws IOException, InterruptedException {
         ours();
         ours();
         awaitWell();
@@ -153,7 +153,7 @@ class RebalanceIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"ours ours ours", "real real real", "ours real ours"})
-    void evensOutAndDrains(String nodes) throws IOException, InterruptedException {
+    void balancesAndDrains(String nodes) throws IOException, InterruptedException {
         for (String node : nodes.split(" ")) {
             if (node.equals("ours")) {
                 ours();
@@ -179,7 +179,7 @@ class RebalanceIT {
     }
 
     @Test
-    void saysWhatToDoWhereNodesCannotMoveSlotsSo() throws IOException, InterruptedException {
+    void suggestsRedisCliIfNodesLackAtomicSlotMigration() throws IOException, InterruptedException {
         real(PeerServer.INSTALLED);
         real(PeerServer.INSTALLED);
         awaitWell();
@@ -189,7 +189,7 @@ class RebalanceIT {
     }
 
     @Test
-    void refusesWhatMakesNoSense() throws IOException, InterruptedException {
+    void refusesInvalidRequests() throws IOException, InterruptedException {
         real(PeerServer.INSTALLED);
         awaitWell();
         assertTrue(tool("--drain", "nobody").messages().contains("no primary is called nobody"));

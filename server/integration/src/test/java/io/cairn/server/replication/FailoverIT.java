@@ -85,7 +85,7 @@ class FailoverIT {
     }
 
     @Test
-    void isAbortedByAClientOrWhenTimeIsOver() throws Exception {
+    void isAbortedByAClientOrOnTimeout() throws Exception {
         try (RunningServer one = RunningServer.start();
                 RunningServer other = RunningServer.start();
                 RespClient primary = new RespClient(one.port());
@@ -153,7 +153,7 @@ class FailoverIT {
     }
 
     @Test
-    void isForcedUponAReplicaThatLagsWhenTimeIsOver() throws Exception {
+    void isForcedToALaggingReplicaOnTimeout() throws Exception {
         try (RunningServer one = RunningServer.start();
                 RunningServer other = RunningServer.start();
                 RespClient primary = new RespClient(one.port());

@@ -68,7 +68,7 @@ class FullResyncIT {
     }
 
     @Test
-    void keepsToTheRateLimitAndLeavesTheCachesAlone() throws IOException {
+    void honoursTheRateLimitAndLeavesTheCachesAlone() throws IOException {
         try (RestartableNode primary = node("primary", 0).start();
                 RestartableNode replica = node("replica", 0)) {
             fill(primary);

@@ -35,7 +35,7 @@ class NewerPeersIT {
     @EnumSource(
             value = PeerServer.class,
             names = {"REDIS_8_0", "VALKEY_9_1"})
-    void fieldsThatExpireComeInASnapshotAndBehindIt(PeerServer server) throws Exception {
+    void expiringFieldsArriveInTheSnapshotAndInTheStream(PeerServer server) throws Exception {
         try (RedisProcess peer = RedisProcess.start(server.program(), path);
                 RespClient primary = peer.client();
                 RunningServer cairn = RunningServer.start("--replicaof", "127.0.0.1", Integer.toString(peer.port()));
@@ -117,7 +117,7 @@ class NewerPeersIT {
         "VALKEY_9_1, valkey, SAVE",
         "VALKEY_9_1, valkey, --rdb"
     })
-    void snapshotsAreWrittenForThoseWhoLoadThem(PeerServer server, String format, String way) throws Exception {
+    void snapshotsUseTheDialectOfTheirReader(PeerServer server, String format, String way) throws Exception {
         Path dump = path.resolve("dump.rdb");
         String id;
         try (RunningServer cairn = RunningServer.start("--dump-format", format);
@@ -175,7 +175,7 @@ class NewerPeersIT {
 
     /** Valkey logs it as it was called. */
     @Test
-    void aReplicaStoresWhatIsInAPolygon() throws Exception {
+    void replicaAppliesAStoredPolygonSearch() throws Exception {
         try (RedisProcess peer = RedisProcess.start(PeerServer.VALKEY_9_1.program(), path);
                 RespClient primary = peer.client();
                 RunningServer cairn = RunningServer.start("--replicaof", "127.0.0.1", Integer.toString(peer.port()));
@@ -205,7 +205,7 @@ class NewerPeersIT {
     @EnumSource(
             value = PeerServer.class,
             names = {"REDIS_8_6", "VALKEY_9_1"})
-    void aReplicaDeletesWhatWasInASlot(PeerServer server) throws Exception {
+    void replicaAppliesFlushslotAndTrimslots(PeerServer server) throws Exception {
         String busPort = Integer.toString(FreePort.find());
         try (RedisProcess peer = RedisProcess.start(
                         server.program(), path, "--cluster-enabled", "yes", "--cluster-port", busPort);

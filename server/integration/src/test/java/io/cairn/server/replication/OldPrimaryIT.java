@@ -75,7 +75,7 @@ final class OldPrimaryIT {
     }
 
     @Test
-    void deletesWhatAHashWithoutFieldsTakesThePlaceOf() throws Exception {
+    void deletesAKeyThatIsOverwrittenByAnEmptyHash() throws Exception {
         awaitApplied();
         leaveEmptyHash("empty");
         assertEquals(1L, writes.call("RENAMENX", "empty", "new"));
@@ -88,7 +88,7 @@ final class OldPrimaryIT {
     }
 
     @Test
-    void setsOnlyWhatWasThereThoughItWasAHashWithoutFields() throws Exception {
+    void appliesSetXxToAnEmptyHashButNotToAMissingKey() throws Exception {
         awaitApplied();
         leaveEmptyHash("empty");
         writes.succeed("SET", "empty", "value", "XX");
@@ -99,7 +99,7 @@ final class OldPrimaryIT {
     }
 
     @Test
-    void takesAwayTheLeastNumberOfAll() throws Exception {
+    void appliesDecrbyOfTheMinimumLong() throws Exception {
         awaitApplied();
         writes.succeed("SET", "number", "5");
         assertEquals(Long.MIN_VALUE + 5, writes.call("DECRBY", "number", Long.toString(Long.MIN_VALUE)));

@@ -41,7 +41,7 @@ class ReplicaStreamIT {
     }
 
     @Test
-    void stopsAtACommandThatItDoesNotKnowUntilItIsToldToBeginAnew() throws Exception {
+    void stopsAtAnUnknownCommandUntilAResyncIsRequested() throws Exception {
         try (Peer primary = strangePrimary();
                 RespClient writes = new RespClient(primary.port());
                 RunningServer server = replicaOf(primary);
@@ -62,7 +62,7 @@ class ReplicaStreamIT {
     }
 
     @Test
-    void whoReadsAStreamThatComesFromAnotherDatabaseIsServed() throws Exception {
+    void replicatedSwapdbServesABlockedStreamReader() throws Exception {
         try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port());
                 RunningServer server = replicaOf(primary);
@@ -80,7 +80,7 @@ class ReplicaStreamIT {
     }
 
     @Test
-    void promotionOfAStoppedReplicaKeepsWhatIsApplied() throws Exception {
+    void promotionOfAStoppedReplicaKeepsAppliedWrites() throws Exception {
         try (Peer primary = strangePrimary();
                 RespClient writes = new RespClient(primary.port());
                 RunningServer server = replicaOf(primary);
@@ -102,7 +102,7 @@ class ReplicaStreamIT {
     }
 
     @Test
-    void takesWhatConcernsNoDataAndValuesOfAnySize() throws Exception {
+    void acceptsNonDataCommandsAndValuesOfAnySize() throws Exception {
         try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port());
                 RunningServer server = replicaOf(primary);
@@ -128,7 +128,7 @@ class ReplicaStreamIT {
     }
 
     @Test
-    void promotionInATransactionAppliesWhatIsLogged() throws Exception {
+    void promotionInATransactionAppliesTheRemainingWal() throws Exception {
         try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port());
                 RunningServer server = replicaOf(primary);

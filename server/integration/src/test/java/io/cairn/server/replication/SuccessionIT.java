@@ -124,7 +124,7 @@ final class SuccessionIT {
 
     @ParameterizedTest
     @CsvSource({"ours, ours", "valkey, ours", "ours, valkey", "process, ours"})
-    void aReplicaTakesThePlaceOfItsPrimary(String from, String to) throws Exception {
+    void shutdownFailoverPromotesAReplica(String from, String to) throws Exception {
         try (Node primary = node(from);
                 Node one = ours();
                 Node other = ours();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Tests WAIT and WAITAOF, mostly with a fake replica that the test controls. */
 class WaitIT {
     @Test
-    void clientThatLeavesWhileItWaitsIsForgotten() throws IOException {
+    void clientThatDisconnectsWhileWaitingIsRemoved() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient other = server.connect()) {
             for (int i = 0; i < 20; i++) {
@@ -31,7 +31,7 @@ class WaitIT {
     }
 
     @Test
-    void whatOthersAndTheServerLogIsNotWaitedFor() throws IOException {
+    void waitsOnlyForTheClientsOwnWrites() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient replica = server.connect();
                 RawClient writer = server.connect();
@@ -48,7 +48,7 @@ class WaitIT {
 
     /** The first request needs a key that another batch has, so that both go to the disk pool. */
     @Test
-    void whatIsWrittenBehindACommandThatLeavesTheEventLoopIsWaitedFor() throws IOException {
+    void waitsForWritesAfterACommandThatLeavesTheEventLoop() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient replica = server.connect();
                 RawClient client = server.connect()) {
@@ -69,7 +69,7 @@ class WaitIT {
     }
 
     @Test
-    void whoWaitsOnAPrimaryThatBecomesAReplicaIsToldAndLetGo() throws IOException {
+    void demotionUnblocksAndDisconnectsWaitingClients() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient waiting = server.connect();
                 RawClient other = server.connect()) {
@@ -85,7 +85,7 @@ class WaitIT {
     }
 
     @Test
-    void whatIsWrittenGetsToTheDisksHereAndOnAReplica() throws IOException {
+    void waitaofConfirmsFsyncLocallyAndOnAReplica() throws IOException {
         try (RunningServer primary = RunningServer.start();
                 RunningServer replica =
                         RunningServer.start("--replicaof", "127.0.0.1", Integer.toString(primary.port()));
@@ -103,7 +103,7 @@ class WaitIT {
 
     /** Neither syncs of its own accord. */
     @Test
-    void whoWaitsForADiskHasItSynced() throws IOException {
+    void waitaofTriggersAnFsync() throws IOException {
         try (RunningServer primary = RunningServer.start("--appendfsync", "no");
                 RunningServer replica = RunningServer.start(
                         "--appendfsync", "no", "--replicaof", "127.0.0.1", Integer.toString(primary.port()));
@@ -136,7 +136,7 @@ class WaitIT {
     }
 
     @Test
-    void whatATransactionWroteIsWaitedForAlsoIfTheTransactionAsked() throws IOException {
+    void waitaofCoversATransactionThatItselfCalledWaitaof() throws IOException {
         try (RunningServer server = RunningServer.start("--appendfsync", "no");
                 RawClient client = server.connect()) {
             assertEquals("+OK\r\n", client.call("MULTI"));
@@ -150,7 +150,7 @@ class WaitIT {
     }
 
     @Test
-    void whatWasWrittenInAnotherHistoryIsNotWaitedFor() throws IOException {
+    void doesNotWaitForWritesOfAnotherHistory() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RunningServer empty = RunningServer.start();
                 RawClient client = server.connect();
@@ -165,7 +165,7 @@ class WaitIT {
     }
 
     @Test
-    void replicasAreAskedOnceForWhatSeveralWaitFor() throws IOException {
+    void severalWaitingClientsShareOneGetack() throws IOException {
         try (RunningServer server = RunningServer.start("--repl-ping-replica-period", "3600");
                 RawClient replica = server.connect();
                 RawClient client = server.connect()) {
@@ -204,7 +204,7 @@ class WaitIT {
     }
 
     @Test
-    void waitaofRefusesWhatItCannotDo() throws IOException {
+    void waitaofRefusesUnsatisfiableRequests() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient client = server.connect()) {
             assertEquals(
@@ -226,7 +226,7 @@ class WaitIT {
 
     /** GET needs the disk, so that the transaction leaves the event loop and begins again. */
     @Test
-    void clientsThatATransactionLetsGoAreCountedOnce() throws IOException {
+    void clientsUnblockedByARetriedTransactionAreCountedOnce() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient waiting = server.connect();
                 RawClient client = server.connect()) {

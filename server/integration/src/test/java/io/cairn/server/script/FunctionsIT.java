@@ -59,7 +59,7 @@ final class FunctionsIT {
     }
 
     @Test
-    void goFromARealServerThroughOursToARealServer() throws Exception {
+    void replicateFromARealServerThroughCairnToARealServer() throws Exception {
         try (Peer first = Peer.start();
                 RunningServer server = RunningServer.start();
                 RespClient ours = new RespClient(server.port());

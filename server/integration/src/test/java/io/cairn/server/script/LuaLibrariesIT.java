@@ -81,12 +81,12 @@ final class LuaLibrariesIT {
     }
 
     @Test
-    void doWhatIsWrittenDown() throws IOException {
+    void fixedCasesMatchARealServer() throws IOException {
         compare(written());
     }
 
     @Test
-    void doWhatIsWrittenDownInTheServer() throws Exception {
+    void fixedCasesMatchARealServerThroughEval() throws Exception {
         try (RunningServer server = RunningServer.start("--engine", "memory");
                 RespClient client = new RespClient(server.port())) {
             peer.call("SCRIPT", "FLUSH");

@@ -21,7 +21,7 @@ final class PauseIT {
 
     /** Clients that try again and again, each time on a new connection, would else fill the heap. */
     @Test
-    void whatIsHeldUpIsCountedAndGoesWithItsClient() throws Exception {
+    void pausedRequestIsCountedAndReleasedOnDisconnect() throws Exception {
         int bytes = 640 << 10;
         try (RunningServer server = RunningServer.start();
                 RawClient wire = server.connect()) {
@@ -37,7 +37,7 @@ final class PauseIT {
     }
 
     @Test
-    void scriptsThatDoNotWriteGoOn() throws IOException {
+    void readOnlyScriptsAreNotPaused() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RawClient wire = server.connect()) {
             wire.call("SET", "k", "v");

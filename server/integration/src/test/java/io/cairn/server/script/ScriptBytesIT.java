@@ -102,7 +102,7 @@ final class ScriptBytesIT {
     }
 
     @Test
-    void largeValuesPass() throws IOException {
+    void largeValuesArePreserved() throws IOException {
         String plain = "v".repeat(LARGE);
         String binary = random(new Random(1), LARGE);
         try (RunningServer server = RunningServer.start();

@@ -101,7 +101,7 @@ final class ScriptIT {
     }
 
     @Test
-    void answerAsARealServerDoesWhereTheDiskIsWaitedFor() throws IOException {
+    void answerAsARealServerDoesWithDiskWaits() throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             server.reluctant(new Random(7), 2);
@@ -122,7 +122,7 @@ final class ScriptIT {
 
     /** It runs twice, and nothing is left of the first time. */
     @Test
-    void anErrorNamesTheLineOfAScriptThatRunsAlone() throws IOException {
+    void errorNamesTheLineOfAScriptThatIsRetriedExclusively() throws IOException {
         String fails = "function() string.find('a', '%') end";
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect()) {
@@ -145,7 +145,7 @@ final class ScriptIT {
     }
 
     @Test
-    void differWhereARealServerEndsOrIsNotMeantToBeFollowed() throws IOException {
+    void differDeliberatelyFromARealServerInEdgeCases() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect()) {
             String[][] calls = {

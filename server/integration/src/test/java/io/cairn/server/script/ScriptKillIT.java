@@ -57,7 +57,7 @@ final class ScriptKillIT {
     }
 
     @Test
-    void whateverLoopsIsEndedAndWhatItWroteIsUndone() throws IOException {
+    void anyInfiniteLoopIsKilledAndItsWritesAreRolledBack() throws IOException {
         try (RunningServer server = RunningServer.start("--busy-reply-threshold", "20");
                 RawClient killer = server.connect();
                 RawClient client = server.connect()) {
@@ -75,7 +75,7 @@ final class ScriptKillIT {
 
     /** The loop in {@code f} is asked whether to end, which takes a level of calls: at one depth that fails, and the handler is called. */
     @Test
-    void aHandlerOfErrorsIsEndedThatRunsWhereNoLevelWasLeft() throws IOException {
+    void errorHandlerAtMaximumCallDepthIsKilled() throws IOException {
         try (RunningServer server = RunningServer.start("--busy-reply-threshold", "500");
                 RawClient killer = server.connect();
                 RawClient client = server.connect()) {
@@ -92,7 +92,7 @@ final class ScriptKillIT {
     }
 
     @Test
-    void functionsAreEndedByTheirOwnCommand() throws IOException {
+    void functionsAreKilledByFunctionKill() throws IOException {
         try (RunningServer server = RunningServer.start("--busy-reply-threshold", "20");
                 RawClient killer = server.connect();
                 RawClient client = server.connect()) {
@@ -111,7 +111,7 @@ final class ScriptKillIT {
     }
 
     @Test
-    void aScriptInATransactionIsEndedAndTheRestOfItStands() throws IOException {
+    void killingAScriptKeepsTheRestOfItsTransaction() throws IOException {
         try (RunningServer server = RunningServer.start("--busy-reply-threshold", "20");
                 RawClient killer = server.connect();
                 RawClient client = server.connect()) {
@@ -131,7 +131,7 @@ final class ScriptKillIT {
     }
 
     @Test
-    void aTransactionThatIsToldBusyIsOver() throws IOException {
+    void transactionThatGetsBusyIsDiscarded() throws IOException {
         try (RunningServer server = RunningServer.start("--busy-reply-threshold", "20");
                 RawClient killer = server.connect();
                 RawClient other = server.connect();
@@ -153,7 +153,7 @@ final class ScriptKillIT {
 
     /** Two strings are compared for long, under their stripes, and on other threads: many threads that do so wait for each other. */
     @Test
-    void nobodyIsToldBusyWhoWaitsForSomebodyElse() throws IOException {
+    void clientsWaitingForOtherCommandsDoNotGetBusy() throws IOException {
         try (RunningServer server = RunningServer.start("--busy-reply-threshold", "20");
                 RawClient killer = server.connect();
                 RawClient client = server.connect();
@@ -178,7 +178,7 @@ final class ScriptKillIT {
     }
 
     @Test
-    void othersGoOnWhileAScriptLasts() throws IOException {
+    void otherClientsAreServedDuringALongScript() throws IOException {
         try (RunningServer server = RunningServer.start("--busy-reply-threshold", "60000");
                 RawClient client = server.connect()) {
             client.send(RawClient.request(
@@ -207,7 +207,7 @@ final class ScriptKillIT {
 
     /** All clients have one event loop, and what comes first there takes longest: a call of one function. */
     @Test
-    void othersOfTheSameEventLoopGoOnWhileAFunctionLasts() throws IOException {
+    void clientsOfTheSameEventLoopAreServedDuringALongFunction() throws IOException {
         String[] scripts = {
             "string.find(string.rep('a', 1000), string.rep('a*', 20) .. 'b')",
             "string.gsub(string.rep('a', 40), string.rep('a*', 39) .. 'b', '')",
@@ -229,7 +229,7 @@ final class ScriptKillIT {
     }
 
     @Test
-    void aScriptGoesOnWhenItsClientHasLeft() throws Exception {
+    void scriptContinuesAfterItsClientDisconnects() throws Exception {
         try (RunningServer server = RunningServer.start();
                 RawClient other = server.connect()) {
             try (RawClient client = server.connect()) {

@@ -90,7 +90,7 @@ final class ScriptLimitsIT {
     }
 
     @Test
-    void areRefusedWhatNeedsMemoryWhereThereIsNone() throws IOException {
+    void writesAreRefusedAboveMaxmemory() throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory();
                 RawClient theirs = new RawClient(peer.port());

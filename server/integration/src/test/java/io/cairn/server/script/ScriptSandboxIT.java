@@ -183,7 +183,7 @@ final class ScriptSandboxIT {
     }
 
     @Test
-    void nothingLeadsToWhatIsOutside() throws IOException {
+    void scriptsCannotReachOutsideTheSandbox() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect()) {
             for (String name : FORBIDDEN) {
@@ -221,7 +221,7 @@ final class ScriptSandboxIT {
     }
 
     @Test
-    void whatAScriptChangesTheNextDoesNotSee() throws IOException {
+    void changesOfOneScriptAreInvisibleToTheNext() throws IOException {
         try (RunningServer server = RunningServer.inMemory("--io-threads", "1");
                 RawClient wire = server.connect()) {
             wire.call("SET", "where", "here");
@@ -251,7 +251,7 @@ final class ScriptSandboxIT {
     }
 
     @Test
-    void noScriptEndsTheProcess() throws IOException {
+    void noScriptTerminatesTheProcess() throws IOException {
         try (RunningServer server = RunningServer.inMemory("--io-threads", "1");
                 RawClient wire = server.connect()) {
             wire.call("SET", "where", "here");

@@ -189,7 +189,7 @@ final class ScriptScenesIT {
     }
 
     @Test
-    void goAsOnARealServerInMemory() throws IOException {
+    void matchesARealServerInMemory() throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             playOn(peer, server);
@@ -215,7 +215,7 @@ final class ScriptScenesIT {
     }
 
     @Test
-    void goAsOnARealServerOnDiskAndAreLoggedAlike() throws IOException {
+    void matchesRepliesAndEffectsOfARealServerOnDisk() throws IOException {
         try (Peer peer = Peer.start("--appendonly", "yes", "--appendfsync", "always");
                 RunningServer server = RunningServer.start("--appendfsync", "always")) {
             for (Map.Entry<String, Play> play : plays().entrySet()) {

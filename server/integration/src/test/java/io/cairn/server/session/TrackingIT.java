@@ -148,7 +148,7 @@ final class TrackingIT {
     Path directory;
 
     @Test
-    void clientsAreToldAsByRedis() throws IOException {
+    void sendsTheSameInvalidationsAsRedis() throws IOException {
         try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
                 RunningServer ours = RunningServer.start()) {
             assertEquals(String.join("\n", play(redis.port())), String.join("\n", play(ours.port())));
@@ -202,7 +202,7 @@ final class TrackingIT {
 
     /** RESP2 has no push messages: another connection gets them. */
     @Test
-    void anotherClientIsToldInstead() throws IOException {
+    void redirectsInvalidationsToAnotherClient() throws IOException {
         try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
                 RunningServer ours = RunningServer.start()) {
             assertEquals(redirected(redis.port()), redirected(ours.port()));
@@ -276,7 +276,7 @@ final class TrackingIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void messagesComeWhereRedisSendsThem(boolean toAnother) throws IOException {
+    void invalidationsAreOrderedAmongRepliesAsInRedis(boolean toAnother) throws IOException {
         try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
                 RunningServer ours = RunningServer.start()) {
             assertEquals(
@@ -333,7 +333,7 @@ final class TrackingIT {
     /** Caches are shared by the connections of a pool: one that has written must not find an old value that another has read. */
     @ParameterizedTest
     @ValueSource(strings = {"everysec", "always"})
-    void whoeverIsAnsweredFindsNoOldValueInCaches(String fsync) throws IOException {
+    void invalidationIsSentBeforeTheWriteIsAcknowledged(String fsync) throws IOException {
         String[][] changes = {
             {"SET", "k", "1"},
             {"MSET", "l", "1", "k", "2"},
@@ -363,7 +363,7 @@ final class TrackingIT {
 
     /** What the client has kept from before is out of date at once; what the command has read may be so behind the answer. */
     @Test
-    void whoRunsALongCommandIsToldMeanwhileAndBehindIt() throws IOException {
+    void invalidatesDuringAndAfterALongCommand() throws IOException {
         try (RunningServer ours = RunningServer.start();
                 RawClient reader = ours.connect();
                 RawClient writer = ours.connect()) {
@@ -410,7 +410,7 @@ final class TrackingIT {
     /** A reader keeps what it reads until it is told otherwise: at the end it has what the server has. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void noCacheStaysOutOfDate(boolean waitsForTheDisk) throws Exception {
+    void noClientCacheStaysStale(boolean waitsForTheDisk) throws Exception {
         try (RunningServer ours = RunningServer.start();
                 RawClient reader = ours.connect();
                 RawClient writer = ours.connect()) {

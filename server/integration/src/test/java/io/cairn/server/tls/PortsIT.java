@@ -77,7 +77,7 @@ class PortsIT {
     }
 
     @Test
-    void saysOnceThatClientsSpeakTheOtherLanguage() throws Exception {
+    void logsATlsMismatchOnce() throws Exception {
         try (CapturedLog log = new CapturedLog();
                 RunningServer server = start()) {
             for (int i = 0; i < 3; i++) {
@@ -100,7 +100,7 @@ class PortsIT {
 
     /** Clients that are silent, or begin a handshake and never end it, are ended, and keep no other client out. */
     @Test
-    void endsHandshakesThatDoNotEnd() throws Exception {
+    void closesStalledHandshakes() throws Exception {
         byte[] begun = {22, 3, 1, 2, 0, 1};
         List<Socket> idle = new ArrayList<>();
         try (RunningServer server = start("--io-threads", "1")) {
@@ -129,7 +129,7 @@ class PortsIT {
     }
 
     @Test
-    void takesNewCertificatesWhileItRuns() throws Exception {
+    void loadsNewCertificatesAtRunTime() throws Exception {
         TestAuthority next = new TestAuthority("Next Authority");
         Path later = Files.createDirectory(directory.resolve("later"));
         next.write(later, "client", next.issue("client"));
@@ -148,7 +148,7 @@ class PortsIT {
     }
 
     @Test
-    void readsFilesAgainThatHaveChanged() throws Exception {
+    void reloadsChangedFiles() throws Exception {
         TestAuthority next = new TestAuthority("Next Authority");
         Path later = Files.createDirectory(directory.resolve("later"));
         next.write(later, "client", next.issue("client"));
@@ -241,7 +241,7 @@ class PortsIT {
     }
 
     @Test
-    void logsClientsInByTheirCertificates() throws Exception {
+    void authenticatesClientsByTheirCertificates() throws Exception {
         authority.write(directory, "bob", authority.issue("bob"));
         authority.write(directory, "eve", authority.issue("bob\0eve"));
         authority.write(
@@ -267,7 +267,7 @@ class PortsIT {
 
     /** As others are who have logged in: requests before that are small. */
     @Test
-    void whoHasComeWithACertificateMaySendMuchAtOnce() throws Exception {
+    void clientAuthenticatedByCertificateMaySendLargeRequests() throws Exception {
         try (RunningServer server = start(
                         "--requirepass", "x", "--tls-auth-clients-user", "CN", "--user", "client", "on", "~*", "+del");
                 SecureClient client = new SecureClient(securePort, directory, "client")) {

@@ -79,7 +79,7 @@ class RealClientsIT {
     }
 
     @Test
-    void redisCliIsRefusedAndTheLogSaysWhy() throws Exception {
+    void redisCliIsRefusedAndTheReasonIsLogged() throws Exception {
         TestAuthority other = new TestAuthority("Other Authority");
         TestAuthority.Issued foreign = other.issue("foreign");
         Files.writeString(directory.resolve("foreign.crt"), foreign.pem());

@@ -97,7 +97,7 @@ class SecurePeersIT {
 
     /** A replica that expects TLS says so of a primary that has none, and goes on when it has. */
     @Test
-    void saysThatThePrimarySpeaksNone() throws Exception {
+    void reportsAPrimaryWithoutTls() throws Exception {
         int port = FreePort.find();
         try (RunningServer primary = RunningServer.start();
                 RunningServer replica = cairn(port);
@@ -178,7 +178,7 @@ class SecurePeersIT {
     }
 
     @Test
-    void failsOverByASentinelThatSpeaksTls() throws Exception {
+    void failsOverThroughASentinelWithTls() throws Exception {
         int[] ports = {FreePort.find(), FreePort.find()};
         int sentinelPort = FreePort.find();
         Path directory = Files.createDirectory(dir.resolve("sentinel"));

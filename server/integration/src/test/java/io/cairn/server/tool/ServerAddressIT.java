@@ -131,7 +131,7 @@ class ServerAddressIT {
     }
 
     @Test
-    void saysWhichFileIsWrong() {
+    void namesTheInvalidFile() {
         ConfigException refused = assertThrows(
                 ConfigException.class,
                 () -> address("--tls", "--cacert", file("none.crt")).connect());

@@ -225,7 +225,7 @@ final class WatchIT {
             """;
 
     @Test
-    void abortsForWhatARealServerCallsAModification() throws IOException {
+    void abortsOnTheSameModificationsAsARealServer() throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer onDisk = RunningServer.start();
                 RunningServer inMemory = RunningServer.inMemory()) {
@@ -246,7 +246,7 @@ final class WatchIT {
             """;
 
     @Test
-    void abortsForNothingThatHadRunOut() throws Exception {
+    void doesNotAbortForAlreadyExpiredKeys() throws Exception {
         try (Peer peer = Peer.start();
                 RunningServer ours = RunningServer.inMemory()) {
             for (int i = 0; i < 5; i++) {

@@ -50,7 +50,7 @@ class MemoryTest {
     }
 
     @Test
-    void whateverHoldsMuchIsEnded() throws SyntaxError {
+    void anyScriptThatRetainsTooMuchMemoryIsAborted() throws SyntaxError {
         for (String script : new String[] {
             "local s = string.rep('x', 1e6) return #(s..s..s..s..s..s..s..s..s..s..s..s)",
             "local s = 'x' while true do s = s .. s end",

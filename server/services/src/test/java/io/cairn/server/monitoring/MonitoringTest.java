@@ -32,7 +32,7 @@ class MonitoringTest {
     }
 
     @Test
-    void minutesThatPassWhileFiguresTakeLongAreNoError() throws Exception {
+    void slowMetricsCollectionToleratesMissedTicks() throws Exception {
         CountDownLatch answers = new CountDownLatch(1);
         Supplier<InfoValues> slow = () -> {
             try {

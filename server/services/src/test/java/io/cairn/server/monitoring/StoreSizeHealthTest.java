@@ -17,14 +17,14 @@ class StoreSizeHealthTest {
     }
 
     @Test
-    void aRestartHelpsIfThePoolHasRoom() {
+    void aRestartHelpsIfThePoolHasCapacity() {
         Health.Problem problem = withFilters(120).problems().get(0);
         assertEquals("filters_exceed_cache", problem.code());
         assertEquals("Restart the server, which enlarges the block cache.", problem.remedy());
     }
 
     @Test
-    void saysHowMuchMemoryWouldHelpAndStaysReady() {
+    void reportsHowMuchMemoryWouldHelpAndStaysReady() {
         Health health = withFilters(320);
         String remedy = health.problems().get(0).remedy();
         assertTrue(remedy.startsWith("Add about 626 MB of memory, or set rocksdb-block-cache-bytes to 401mb"), remedy);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SaveCommandsTest {
     /** A limit on threads may be reached for a moment; a server that ends waits for the save under way. */
     @Test
-    void saveThatGetsNoThreadIsNotUnderWay(@TempDir Path directory) throws IOException {
+    void saveThatGetsNoThreadIsNotInProgress(@TempDir Path directory) throws IOException {
         Configuration configuration = new Configuration();
         configuration.note(Directives.DIR, directory.toString());
         EngineOptions options = EngineOptions.defaults(directory.resolve("data"));

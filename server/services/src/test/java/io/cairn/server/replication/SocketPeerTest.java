@@ -30,7 +30,7 @@ class SocketPeerTest {
 
     /** Else the rest of the log would be read for nobody, at once. */
     @Test
-    void takesNoMoreOnceSomethingCouldNotBeSent() {
+    void isNotWritableAfterAFailedSend() {
         SocketPeer peer = new SocketPeer(new EmbeddedChannel(new Closing()), bytes -> {});
         assertTrue(peer.isWritable());
         peer.send(ByteBuffer.allocate(1));

@@ -74,7 +74,7 @@ class CipherListTest {
     }
 
     @Test
-    void knowsEveryWord() throws Exception {
+    void supportsEveryKeyword() throws Exception {
         for (String word : WORDS) {
             assertSameAsOpenSsl(word);
         }

@@ -121,7 +121,7 @@ class ContextsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {AUTO, JDK})
-    void acceptsThoseOfOneAuthority(String provider) throws Exception {
+    void acceptsCertificatesOfTheSameCa(String provider) throws Exception {
         Outcome outcome = shakeHands(contexts("server", provider), contexts("client", provider));
         assertEquals(null, outcome.ofServer());
         assertEquals(null, outcome.ofClient());
@@ -130,7 +130,7 @@ class ContextsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {AUTO, JDK})
-    void saysWhichCertificateIsRefusedAndWhy(String provider) throws Exception {
+    void reportsWhichCertificateIsRefusedAndWhy(String provider) throws Exception {
         Contexts server = contexts("server", provider);
         authority.write(
                 directory, "old", authority.issue("old", Duration.ofDays(-5), Duration.ofDays(-3), "localhost", null));
@@ -186,7 +186,7 @@ class ContextsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {AUTO, JDK})
-    void saysWhyTheOtherSideRefused(String provider) throws Exception {
+    void reportsWhyThePeerRefused(String provider) throws Exception {
         TestAuthority other = new TestAuthority("Other Authority");
         Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
         other.write(elsewhere, "client", other.issue("client"));
@@ -204,7 +204,7 @@ class ContextsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {AUTO, JDK})
-    void refusesWhatIsRevoked(String provider) throws Exception {
+    void refusesARevokedCertificate(String provider) throws Exception {
         TestAuthority.Issued stolen = authority.issue("stolen");
         authority.write(directory, "stolen", stolen);
         Path list = directory.resolve("revoked.pem");
@@ -241,7 +241,7 @@ class ContextsTest {
     /** PKIX does not check the validity period of a trust anchor. */
     @ParameterizedTest
     @ValueSource(strings = {AUTO, JDK})
-    void refusesWhatHasExpiredThoughItIsTrustedItself(String provider) throws Exception {
+    void refusesAnExpiredCertificateEvenIfItIsTrustedDirectly(String provider) throws Exception {
         TestAuthority.Issued old = authority.issue("old", Duration.ofDays(-5), Duration.ofDays(-3), "localhost", null);
         authority.write(directory, "old", old);
         Path trusted = directory.resolve("trusted.crt");
@@ -254,7 +254,7 @@ class ContextsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {AUTO, JDK})
-    void refusesWhatAnExpiredAuthorityHasSigned(String provider) throws Exception {
+    void refusesACertificateSignedByAnExpiredCa(String provider) throws Exception {
         TestAuthority past = new TestAuthority("Past Authority", Duration.ofDays(-1));
         authority.write(directory, "late", past.issue("late"));
         Path trusted = directory.resolve("both.crt");
@@ -287,7 +287,7 @@ class ContextsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {AUTO, JDK})
-    void speaksTheVersionsAndCiphersThatAreConfigured(String provider) throws Exception {
+    void usesTheConfiguredVersionsAndCiphers(String provider) throws Exception {
         Contexts server = contexts(
                 "server", provider, "--tls-protocols", "TLSv1.2", "--tls-ciphers", "ECDHE-ECDSA-AES256-GCM-SHA384");
         Outcome outcome = shakeHands(server, contexts("client", provider));

@@ -22,7 +22,7 @@ class HandshakesTest {
 
     /** Files that the server needs itself would else be open for strangers. */
     @Test
-    void theFirstOfTooManyGivesWay() {
+    void closesTheOldestHandshakesAboveTheLimit() {
         Handshakes handshakes = new Handshakes(Tls.follow(new Configuration()), 1, true, 2, more -> {});
         List<Boolean> open =
                 Stream.generate(() -> new EmbeddedChannel(handshakes.arrival(done -> {}))).limit(5).toList().stream()
@@ -32,7 +32,7 @@ class HandshakesTest {
     }
 
     @Test
-    void endsConnectionsThatCameBeforeTlsWasSwitchedOff() throws Exception {
+    void closesConnectionsAcceptedBeforeTlsWasDisabled() throws Exception {
         TestAuthority authority = new TestAuthority("Authority");
         authority.write(directory, "server", authority.issue("server"));
         List<String> args = new ArrayList<>(TestAuthority.directives(directory, "server"));

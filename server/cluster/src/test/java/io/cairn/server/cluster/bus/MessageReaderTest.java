@@ -221,7 +221,7 @@ class MessageReaderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"redis-7.0.15", "redis-8.6", "valkey-9.1"})
-    void readsWhatOtherServersSay(String server) throws IOException, NoBusException {
+    void readsMessagesOfOtherImplementations(String server) throws IOException, NoBusException {
         byte[] recorded;
         try (InputStream file = new GZIPInputStream(Objects.requireNonNull(
                 MessageReaderTest.class.getResourceAsStream(server + ".gz"), "no recording of " + server))) {
@@ -289,7 +289,7 @@ class MessageReaderTest {
     /** A message counts whatever somebody has set as a node's address; what {@code nodes.conf} cannot hold is none. */
     @ParameterizedTest
     @CsvSource({"redis-0.redis.svc, redis-0.redis.svc", "a_b, a_b", "two words, ''", "h\u00f6st, ''", "'a,b', ''"})
-    void takesMessagesOfNodesWithNames(String announced, String taken) throws NoBusException {
+    void acceptsMessagesOfNodesThatAnnounceHostNames(String announced, String taken) throws NoBusException {
         Header sender = new Header(
                 FIRST, 1, 1, 1, new BitSet(), null, announced, 1, 0, 1, Set.of(), true, Set.of(Header.Mark.EXTENSIONS));
         Gossip third = new Gossip(SECOND, 0, 1, announced, 7000, 0, 17000, Set.of(NodeFlag.PRIMARY));
@@ -303,7 +303,7 @@ class MessageReaderTest {
     }
 
     @Test
-    void endsWhereNoBusIsSpoken() {
+    void rejectsInputThatIsNotTheBusProtocol() {
         Found found = new Found();
         ByteBuffer request = ByteBuffer.wrap("*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII));
         assertThrows(NoBusException.class, () -> found.reader.receive(request));
@@ -314,7 +314,7 @@ class MessageReaderTest {
 
     /** A stranger's publication is passed over, and one that is larger than may be; what follows is read. */
     @Test
-    void gathersNoLargePublicationOfStrangers() throws NoBusException {
+    void dropsOversizedPublicationsAndLargeOnesOfUnknownNodes() throws NoBusException {
         Header own = header(new Random(1));
         Header foreign = new Header(
                 SECOND, 1, 1, 1, new BitSet(), null, "", 1, 0, 1, Set.of(), true, Set.of(Header.Mark.EXTENSIONS));

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class NodeControlTest {
     /** A node that meets another one right after its start takes the ports from here. */
     @Test
-    void tellsItsPortsFromTheStart() throws IOException {
+    void reportsItsPortsFromTheStart() throws IOException {
         SimulatedNode ports = new SimulatedNode(new SimulatedWorld(new Random(1)), 0);
         ClusterNode myself =
                 new NodeControl(null, ports, Runnable::run, () -> 0).topology().myself();

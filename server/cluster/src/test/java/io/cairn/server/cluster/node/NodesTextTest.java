@@ -67,7 +67,7 @@ class NodesTextTest {
 
     /** An operator who edits the file may leave such entries in it. */
     @Test
-    void passesOverSlotsThatWereGivenAndAreNotThisNodesAnyMore() throws NodesText.CorruptException {
+    void ignoresHandedOverSlotsThatTheNodeNoLongerOwns() throws NodesText.CorruptException {
         assertEquals(
                 Set.of(5),
                 read(REDIS.strip() + " givenSlots " + TWO + ":3:5,8000-8010\n")
@@ -77,7 +77,7 @@ class NodesTextTest {
 
     /** A node that does not know whether it has voted in the latest epoch does not vote in it. */
     @Test
-    void findsMissingEpochsWithTheNodes() throws NodesText.CorruptException {
+    void derivesMissingEpochsFromTheNodeLines() throws NodesText.CorruptException {
         String vars = "vars currentEpoch 7 lastVoteEpoch 6\n";
         Members members = read(REDIS.replace(vars, ""));
         assertEquals(4, members.currentEpoch());
@@ -88,7 +88,7 @@ class NodesTextTest {
     }
 
     @Test
-    void takesAnEmptyTextForThatOfANewNode() throws NodesText.CorruptException {
+    void treatsAnEmptyFileAsANewNode() throws NodesText.CorruptException {
         assertNull(NodesText.read("\n", 1));
     }
 
@@ -108,7 +108,7 @@ class NodesTextTest {
         "' 6', ' 6 givenSlots x:1:5', line 4: there is no line for node x",
         "'connected\nvars currentEpoch 7 lastVoteEpoch 6\n', connected, line 3: unexpected end of file",
     })
-    void namesTheLineThatIsDamaged(String found, String replacement, String message) {
+    void namesTheCorruptLine(String found, String replacement, String message) {
         String text = REDIS.replace(found, replacement == null ? "" : replacement);
         String told = assertThrows(NodesText.CorruptException.class, () -> NodesText.read(text, 1))
                 .getMessage();

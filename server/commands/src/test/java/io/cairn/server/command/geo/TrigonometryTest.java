@@ -34,7 +34,7 @@ final class TrigonometryTest {
     }
 
     @Test
-    void knowsTheEndsOfTheQuarters() {
+    void isExactAtQuadrantBoundaries() {
         assertEquals(0, Trigonometry.sin(0));
         assertEquals(1, Trigonometry.cos(0));
         assertEquals(1, Trigonometry.sin(Math.PI / 2));

@@ -64,7 +64,7 @@ class FieldExpiryModelTest {
     }
 
     @Test
-    void whatSortStoresDoesNotDependOnWhenAnExpiredFieldIsDeleted() throws IOException {
+    void sortStoreResultDoesNotDependOnWhenAnExpiredFieldIsDeleted() throws IOException {
         Path root = Files.createTempDirectory(directory, "sort");
         try (Node node = node(root, "primary", 0);
                 Node replica = node(root, "replica", 0)) {

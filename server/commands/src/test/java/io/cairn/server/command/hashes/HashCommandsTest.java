@@ -56,7 +56,7 @@ class HashCommandsTest extends CommandScript {
     }
 
     @Test
-    void keepsToHashes() {
+    void refusesKeysOfOtherTypes() {
         call("SET s 1");
         for (String line : List.of(
                 "HSET s a 1",
@@ -99,7 +99,7 @@ class HashCommandsTest extends CommandScript {
     }
 
     @Test
-    void movesToAHashTableAtEitherThreshold() {
+    void convertsToAHashTableAtEitherThreshold() {
         StringBuilder many = new StringBuilder("HSET h");
         for (int i = 0; i < 512; i++) {
             many.append(" f").append(i).append(" v");
@@ -121,7 +121,7 @@ class HashCommandsTest extends CommandScript {
     }
 
     @Test
-    void iteratesOverEveryFieldThatStays() {
+    void scanReturnsEveryFieldThatIsNotDeleted() {
         for (int i = 0; i < 2000; i++) {
             call("HSET h stays" + i + " v" + i + " goes" + i + " x");
         }
@@ -158,7 +158,7 @@ class HashCommandsTest extends CommandScript {
     }
 
     @Test
-    void drawsFieldsInTheShapeOfTheProtocol() {
+    void randomFieldRepliesMatchTheProtocolVersion() {
         assertEquals("nil", call("HRANDFIELD h"));
         assertEquals(List.of(), call("HRANDFIELD h 2"));
         call("HSET h a 1");

@@ -35,7 +35,7 @@ class KeyCommandsTest extends CommandScript {
     }
 
     @Test
-    void renamesOverWhateverIsThere() {
+    void renameOverwritesAnyDestination() {
         call("SET a 1 EX 100");
         call("SADD b x");
         assertEquals("+OK", call("RENAME a b"));
@@ -123,7 +123,7 @@ class KeyCommandsTest extends CommandScript {
     }
 
     @Test
-    void refusesExpiriesThatCannotBe() {
+    void refusesInvalidExpiries() {
         call("SET k v");
         assertEquals("-ERR invalid expire time in 'expire' command", call("EXPIRE k 9223372036854775807"));
         assertEquals("-ERR invalid expire time in 'expireat' command", call("EXPIREAT k -9223372036854775808"));
@@ -136,7 +136,7 @@ class KeyCommandsTest extends CommandScript {
     }
 
     @Test
-    void logsExpiriesAsPointsInTime() {
+    void logsExpiriesAsAbsoluteTimes() {
         call("SET k v");
         assertEquals(List.of("PEXPIREAT k " + (START + 10_000)), effects("EXPIRE k 10"));
         assertEquals(List.of("PEXPIREAT k " + (START + 20) + " xx"), effects("PEXPIRE k 20 xx"));
@@ -148,7 +148,7 @@ class KeyCommandsTest extends CommandScript {
     }
 
     @Test
-    void hidesWhatHasExpired() {
+    void hidesExpiredKeys() {
         call("SET k v PX 10");
         call("SET stays v");
         sleep(10);
@@ -174,7 +174,7 @@ class KeyCommandsTest extends CommandScript {
     }
 
     @Test
-    void scansEachKeyOnceWhateverChanges() {
+    void scansEachKeyOnceDespiteChanges() {
         for (int i = 0; i < 100; i++) {
             call("SET key:" + i + " v");
         }
@@ -210,7 +210,7 @@ class KeyCommandsTest extends CommandScript {
     }
 
     @Test
-    void drawsKeysFairly() {
+    void samplesKeysUniformly() {
         for (int i = 0; i < 100; i++) {
             call("SET key:" + i + " v");
         }
@@ -223,7 +223,7 @@ class KeyCommandsTest extends CommandScript {
     }
 
     @Test
-    void drawsFromKeysThatAreBeginningsOfEachOther() {
+    void samplesKeysThatArePrefixesOfEachOther() {
         call("MSET a 1 ab 2 abc 3 abcd 4");
         Map<Object, Integer> drawn = new HashMap<>();
         for (int i = 0; i < 5000; i++) {
@@ -233,7 +233,7 @@ class KeyCommandsTest extends CommandScript {
     }
 
     @Test
-    void tellsHowValuesAreHeld() {
+    void objectReportsEncodingAndMetadata() {
         call("SET k 5");
         assertEquals("$int", call("OBJECT ENCODING k"));
         call("RPUSH l a");
@@ -272,7 +272,7 @@ class KeyCommandsTest extends CommandScript {
     }
 
     @Test
-    void sortsByWhatOtherKeysHold() {
+    void sortsByExternalKeys() {
         call("SADD s a b c");
         call("MSET weight:a 3 weight:b 1 name:a Anna name:b Bert");
         call("HSET h:a age 5");
@@ -290,7 +290,7 @@ class KeyCommandsTest extends CommandScript {
     }
 
     @Test
-    void deletesWhatHasExpiredBeforeASortIsLogged() {
+    void deletesExpiredKeysBeforeASortIsLogged() {
         call("RPUSH l 2 1");
         call("SET weight:1 5 PX 10");
         sleep(10);
@@ -333,7 +333,7 @@ class KeyCommandsTest extends CommandScript {
     }
 
     @Test
-    void refusesPayloadsThatAreNone() {
+    void refusesInvalidPayloads() {
         call("SET k v");
         byte[] payload = Draw.bytes(((String) call("DUMP k")).substring(1));
         assertEquals("-ERR Invalid TTL value, must be >= 0", restore(payload, "x", "-1"));

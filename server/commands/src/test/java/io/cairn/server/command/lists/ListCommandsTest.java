@@ -25,7 +25,7 @@ class ListCommandsTest extends CommandScript {
     }
 
     @Test
-    void pushesToListsThatExistOnly() {
+    void pushxRequiresAnExistingList() {
         assertEquals(0L, call("LPUSHX l a"));
         assertEquals(0L, call("EXISTS l"));
         call("RPUSH l a");
@@ -34,7 +34,7 @@ class ListCommandsTest extends CommandScript {
     }
 
     @Test
-    void refusesCountsThatAreNone() {
+    void refusesInvalidCounts() {
         call("RPUSH l a");
         String range = "-ERR value is out of range, must be positive";
         assertEquals(range, call("LPOP l x"));
@@ -78,7 +78,7 @@ class ListCommandsTest extends CommandScript {
     }
 
     @Test
-    void tellsPositions() {
+    void findsPositionsOfElements() {
         call("RPUSH l a b c a b a");
         assertEquals(0L, call("LPOS l a"));
         assertEquals(3L, call("LPOS l a RANK 2"));
@@ -117,7 +117,7 @@ class ListCommandsTest extends CommandScript {
     }
 
     @Test
-    void popsFromTheFirstListThatHasAny() {
+    void popsFromTheFirstNonEmptyList() {
         call("RPUSH l a b c");
         assertEquals(List.of("$l", List.of("$c", "$b")), call("LMPOP 2 nothing l RIGHT COUNT 2"));
         assertEquals("nil", call("LMPOP 1 nothing LEFT"));
@@ -128,7 +128,7 @@ class ListCommandsTest extends CommandScript {
     }
 
     @Test
-    void logsWhatPopsTookAndNothingThatChangesNothing() {
+    void logsEffectsOfPopsAndOmitsNoOps() {
         call("RPUSH l a b c d");
         assertEquals(List.of("RPOP l 2"), effects("LMPOP 2 nothing l RIGHT COUNT 2"));
         assertEquals(List.of("LPOP l 1"), effects("LMPOP 1 l LEFT"));
@@ -141,7 +141,7 @@ class ListCommandsTest extends CommandScript {
     }
 
     @Test
-    void keepsToLists() {
+    void refusesKeysOfOtherTypes() {
         call("SET s 1");
         for (String line : List.of(
                 "LPUSH s a",

@@ -46,7 +46,7 @@ class SetCommandsTest extends CommandScript {
     }
 
     @Test
-    void logsOnlyWhatChangesSomething() {
+    void doesNotLogNoOps() {
         assertEquals(List.of("SADD s a"), effects("SADD s a"));
         assertEquals(List.of(), effects("SADD s a"));
         assertEquals(List.of("SADD s a b"), effects("SADD s a b"));
@@ -96,7 +96,7 @@ class SetCommandsTest extends CommandScript {
     }
 
     @Test
-    void logsWhatWasPoppedByName() {
+    void logsPoppedMembersByName() {
         assertEquals("nil", call("SPOP s"));
         assertEquals(List.of(), call("SPOP s 3"));
         call("SADD s a");
@@ -135,7 +135,7 @@ class SetCommandsTest extends CommandScript {
     }
 
     @Test
-    void drawsMembers() {
+    void returnsRandomMembers() {
         assertEquals("nil", call("SRANDMEMBER s"));
         assertEquals(List.of(), call("SRANDMEMBER s -3"));
         call("SADD s a");
@@ -151,7 +151,7 @@ class SetCommandsTest extends CommandScript {
     }
 
     @Test
-    void intersectsUnitesAndSubtracts() {
+    void computesIntersectionUnionAndDifference() {
         call("SADD a 1 2 3 4 w");
         call("SADD b 3 4 5 w");
         fill("c", "", 0, 1000);
@@ -200,7 +200,7 @@ class SetCommandsTest extends CommandScript {
     }
 
     @Test
-    void readsEveryTypeEvenIfOneKeyIsMissing() {
+    void checksEveryTypeEvenIfOneKeyIsMissing() {
         call("SET str 1");
         for (String line : List.of(
                 "SINTER nope str",

@@ -56,7 +56,7 @@ class SortedSetCommandsTest extends CommandScript {
     }
 
     @Test
-    void refusesOptionsThatExcludeEachOther() {
+    void refusesMutuallyExclusiveOptions() {
         assertEquals("-ERR XX and NX options at the same time are not compatible", call("ZADD z NX XX 1 a"));
         String either = "-ERR GT, LT, and/or NX options at the same time are not compatible";
         assertEquals(either, call("ZADD z GT LT 1 a"));
@@ -178,7 +178,7 @@ class SortedSetCommandsTest extends CommandScript {
     }
 
     @Test
-    void neverStoresWhatIsNoNumber() {
+    void neverStoresNaN() {
         call("ZADD z inf a");
         call("ZADD y -inf a");
         assertEquals(List.of("$a", "$0"), call("ZUNION 2 z y WITHSCORES"));
@@ -211,7 +211,7 @@ class SortedSetCommandsTest extends CommandScript {
     }
 
     @Test
-    void drawsMembersAtRandom() {
+    void returnsRandomMembers() {
         call("ZADD z 1 a 2 b 3 c");
         Set<Object> seen = new HashSet<>();
         for (int i = 0; i < 200; i++) {
@@ -254,7 +254,7 @@ class SortedSetCommandsTest extends CommandScript {
     }
 
     @Test
-    void logsWhatClientsSentAndNothingThatChangesNothing() {
+    void logsCommandsVerbatimAndOmitsNoOps() {
         assertEquals(List.of("ZINCRBY z 1 a"), effects("ZINCRBY z 1 a"));
         assertEquals(List.of("ZADD z INCR 1 a"), effects("ZADD z INCR 1 a"));
         for (String line : List.of(
@@ -264,7 +264,7 @@ class SortedSetCommandsTest extends CommandScript {
     }
 
     @Test
-    void keepsToSortedSets() {
+    void refusesKeysOfOtherTypes() {
         call("SET s 1");
         for (String line : List.of(
                 "ZADD s 1 a",

@@ -25,7 +25,7 @@ class BitmapCommandsTest extends CommandScript {
     private static final long CHUNK_BITS = Strings.CHUNK_BYTES * 8L;
 
     @Test
-    void setsBitsOnBothSidesOfChunkBorders() {
+    void setsBitsOnBothSidesOfChunkBoundaries() {
         long[] bits = {CHUNK_BITS - 1, CHUNK_BITS, 2 * CHUNK_BITS - 1, 2 * CHUNK_BITS, 9 * CHUNK_BITS - 1};
         for (int i = 0; i < bits.length; i++) {
             assertEquals(0L, call("SETBIT k " + bits[i] + " 1"));
@@ -48,7 +48,7 @@ class BitmapCommandsTest extends CommandScript {
     }
 
     @Test
-    void findsZeroesInGapsAndBehindTheEnd() {
+    void findsZeroesInGapsAndPastTheEnd() {
         call("SETBIT sparse " + (4 * CHUNK_BITS + 3) + " 1");
         assertEquals(0L, call("BITPOS sparse 0"));
         assertEquals(CHUNK_BITS + 13, call("BITPOS sparse 0 " + (CHUNK_BITS + 13) + " -1 BIT"));
@@ -64,7 +64,7 @@ class BitmapCommandsTest extends CommandScript {
     }
 
     @Test
-    void growsALongWayForOneRow() {
+    void setsABitAtTheMaximumOffset() {
         assertEquals(0L, call("SETBIT far 4294967295 1"));
         assertEquals(512L << 20, call("STRLEN far"));
         assertEquals(1L, call("GETBIT far 4294967295"));
@@ -130,7 +130,7 @@ class BitmapCommandsTest extends CommandScript {
     }
 
     @Test
-    void keepsIntegersAcrossChunkBorders() {
+    void keepsIntegersAcrossChunkBoundaries() {
         for (long shift = 0; shift < 8; shift++) {
             long offset = 3 * CHUNK_BITS - 32 + shift;
             String place = " i64 " + offset;
@@ -190,7 +190,7 @@ class BitmapCommandsTest extends CommandScript {
     }
 
     @Test
-    void logsWhatChanged() {
+    void logsOnlyChanges() {
         assertEquals(List.of("SETBIT k 7 1"), effects("SETBIT k 7 1"));
         assertEquals(List.of(), effects("SETBIT k 7 1"));
         assertEquals(List.of("SETBIT k 15 0"), effects("SETBIT k 15 0"));

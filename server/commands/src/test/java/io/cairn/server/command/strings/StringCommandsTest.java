@@ -45,7 +45,7 @@ class StringCommandsTest extends CommandScript {
     }
 
     @Test
-    void refusesExpiriesThatCannotBe() {
+    void refusesInvalidExpiries() {
         for (String time : List.of("0", "-1", "9223372036854775807")) {
             assertEquals("-ERR invalid expire time in 'set' command", call("SET k v EX " + time));
             assertEquals("-ERR invalid expire time in 'setex' command", call("SETEX k " + time + " v"));
@@ -56,7 +56,7 @@ class StringCommandsTest extends CommandScript {
     }
 
     @Test
-    void refusesOptionsThatDoNotGoTogether() {
+    void refusesIncompatibleOptions() {
         for (String options : List.of(
                 "NX XX", "EX 1 PX 1", "EX 1 KEEPTTL", "KEEPTTL PXAT 1", "EX", "PERSIST", "nonsense", "GET EX")) {
             assertEquals(SYNTAX, call("SET k v " + options), options);
@@ -87,7 +87,7 @@ class StringCommandsTest extends CommandScript {
     }
 
     @Test
-    void logsNothingForWhatChangesNothing() {
+    void doesNotLogNoOps() {
         call("SET k v");
         for (String line :
                 List.of("SET k w NX", "SET no w XX", "SETNX k w", "MSETNX a 1 k 2", "GETEX k", "GETEX no EX 5")) {
@@ -100,7 +100,7 @@ class StringCommandsTest extends CommandScript {
     }
 
     @Test
-    void deletesWhatHasExpiredBeforeWritingIt() {
+    void deletesAnExpiredKeyBeforeWritingIt() {
         call("SET k v PX 5");
         sleep(5);
         assertEquals(List.of("MULTI", "DEL k", "APPEND k x", "EXEC"), effects("APPEND k x"));
@@ -110,7 +110,7 @@ class StringCommandsTest extends CommandScript {
     }
 
     @Test
-    void setsManyAtOnce() {
+    void setsMultipleKeys() {
         assertEquals("+OK", call("MSET a 1 b 2 a 3"));
         call("SADD set x");
         assertEquals(List.of("$3", "$2", "nil", "nil"), call("MGET a b none set"));
@@ -122,7 +122,7 @@ class StringCommandsTest extends CommandScript {
     }
 
     @Test
-    void countsUpAndDown() {
+    void incrementsAndDecrements() {
         assertEquals(1L, call("INCR n"));
         assertEquals(11L, call("INCRBY n 10"));
         assertEquals(10L, call("DECR n"));
@@ -153,7 +153,7 @@ class StringCommandsTest extends CommandScript {
     }
 
     @Test
-    void readsAndWritesParts() {
+    void readsAndWritesRanges() {
         call("SET k 0123456789");
         assertEquals("$234", call("GETRANGE k 2 4"));
         assertEquals("$789", call("GETRANGE k -3 -1"));
@@ -176,7 +176,7 @@ class StringCommandsTest extends CommandScript {
     }
 
     @Test
-    void namesEncodingsByHowAValueCameAbout() {
+    void encodingDependsOnHowTheValueWasCreated() {
         call("SET k 12");
         assertEquals("$int", call("OBJECT ENCODING k"));
         call("APPEND k 3");

@@ -191,7 +191,7 @@ final class BackupIT {
     }
 
     @Test
-    void showsTheCommandsAroundAMoment() throws IOException {
+    void showsTheCommandsAroundAPointInTime() throws IOException {
         try (RunningServer server = start("--archive-dir", archive.toString());
                 RespClient client = new RespClient(server.port())) {
             client.succeed("SET", "a", "1");
@@ -280,7 +280,7 @@ final class BackupIT {
 
     /** archive-command fails until the retention limit is exceeded; once it works again, a new history starts. */
     @Test
-    void aCommandThatFailsForLongLeavesAGap() throws IOException {
+    void prolongedArchiveCommandFailureLeavesAGap() throws IOException {
         Path flag = directory.resolve("works");
         Files.createFile(flag);
         String command = "test -e " + flag + " && install -D %p " + archive + "/%f";
@@ -306,7 +306,7 @@ final class BackupIT {
 
     /** A standalone base backup in the archive would hide the WAL that follows it. */
     @Test
-    void aBaseTakenIntoTheArchiveByNameBelongsToItsLog() throws IOException {
+    void baseBackupTakenIntoTheArchiveJoinsItsWalHistory() throws IOException {
         try (RunningServer server = start("--archive-dir", archive.toString());
                 RespClient client = new RespClient(server.port())) {
             client.succeed("SET", "a", "1");
@@ -321,7 +321,7 @@ final class BackupIT {
 
     /** A different command has a different destination, which lacks the data files. */
     @Test
-    void anotherCommandGetsAllRows() throws IOException {
+    void changedArchiveCommandReceivesAllDataFiles() throws IOException {
         Path data = Files.createDirectory(directory.resolve("data"));
         for (Path there : List.of(directory.resolve("one"), archive)) {
             try (RunningServer server =
@@ -412,7 +412,7 @@ final class BackupIT {
 
     /** While the rest of a replaced WAL is unarchived, it is retained and no base backup is taken. */
     @Test
-    void theRestOfALogIsArchivedHoweverLongThatTakes() throws IOException {
+    void remainderOfAReplacedWalIsArchivedHoweverLongItTakes() throws IOException {
         Path flag = Files.createFile(directory.resolve("works"));
         String command =
                 "case %f in log/*) test -e " + flag + " || exit 1; sleep 1.5;; esac; install -D %p " + archive + "/%f";
@@ -465,7 +465,7 @@ final class BackupIT {
 
     /** A hung command delays a shutdown only until archive-shutdown-timeout. */
     @Test
-    void aCommandThatHangsIsEndedWithTheServer() throws IOException {
+    void hangingArchiveCommandIsKilledAtShutdown() throws IOException {
         Path began = directory.resolve("began");
         Path hangs = directory.resolve("hangs");
         String command = "if test -e " + hangs + "; then touch " + began + "; exec sleep 100000; fi";
@@ -480,7 +480,7 @@ final class BackupIT {
 
     /** An unresponsive network file system does not block a shutdown, and the next start resumes archiving. */
     @Test
-    void aFolderThatHangsDoesNotKeepAServerFromEnding() throws Exception {
+    void hangingArchiveDirectoryDoesNotBlockShutdown() throws Exception {
         Path data = Files.createDirectory(directory.resolve("data"));
         String[] directives = {"--dir", data.toString(), "--archive-dir", archive.toString()};
         Path mark = archive.resolve("CAIRN-BACKUP");
@@ -525,7 +525,7 @@ final class BackupIT {
 
     /** Corrupt WAL causes a gap, after which a new base backup continues the archive. */
     @Test
-    void damageInTheLogIsAGap() throws IOException {
+    void walCorruptionLeavesAGap() throws IOException {
         Path data = Files.createDirectory(directory.resolve("data"));
         Path flag = Files.createFile(directory.resolve("works"));
         String[] directives = {
@@ -578,7 +578,7 @@ final class BackupIT {
 
     /** Corrupt staging files are rewritten or discarded, and archiving continues. */
     @Test
-    void damagedLeftoversDoNotEndTheArchive() throws IOException {
+    void corruptLeftoverFilesDoNotStopArchiving() throws IOException {
         Path data = Files.createDirectory(directory.resolve("data"));
         String[] directives = {"--dir", data.toString(), "--archive-dir", archive.toString()};
         try (RunningServer server = start(directives);
@@ -601,7 +601,7 @@ final class BackupIT {
 
     /** Otherwise an archive that is too small for a base backup would have no space left for the WAL. */
     @Test
-    void aBaseThatFailsLeavesNoRows() throws IOException {
+    void failedBaseBackupLeavesNoDataFiles() throws IOException {
         Files.createDirectory(archive);
         Files.writeString(archive.resolve("CAIRN-BACKUP"), "cairn backup 1\n");
         Files.createSymbolicLink(archive.resolve("bases"), directory.resolve("nowhere"));
@@ -617,7 +617,7 @@ final class BackupIT {
 
     /** A command that failed on the archiving replica is skipped by a restore too. */
     @Test
-    void aRestoreSaysWhatItLeavesOut() throws Exception {
+    void restoreReportsWhatItOmits() throws Exception {
         try (Peer peer = Peer.startInstalled();
                 RespClient writes = new RespClient(peer.port())) {
             writes.succeed("SET", "text", "1");
@@ -641,7 +641,7 @@ final class BackupIT {
 
     /** Otherwise a clock that was wrong once would postpone base backups for years. */
     @Test
-    void aBaseOfTheFutureIsFollowedByAnother() throws IOException {
+    void baseBackupDatedInTheFutureDoesNotDelayTheNextOne() throws IOException {
         Path data = Files.createDirectory(directory.resolve("data"));
         String[] directives = {
             "--dir", data.toString(), "--archive-dir", archive.toString(), "--backup-interval", "9999"

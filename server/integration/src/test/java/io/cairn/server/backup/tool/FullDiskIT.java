@@ -88,7 +88,7 @@ final class FullDiskIT {
     }
 
     @Test
-    void aBaseIsWholeOrNotThere() throws Exception {
+    void baseBackupIsCompleteOrAbsent() throws Exception {
         try (SmallDisk disk = SmallDisk.mount(directory.resolve("disk"), "16m");
                 RunningServer server = RunningServer.start();
                 RespClient client = new RespClient(server.port())) {
@@ -131,7 +131,7 @@ final class FullDiskIT {
 
     /** Its disk is full when the server starts, and once more later. */
     @Test
-    void theArchiveGoesOnByItself() throws Exception {
+    void archivingResumesAutomatically() throws Exception {
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         Logger logger = (Logger) LoggerFactory.getLogger("io.cairn.server.backup");
@@ -198,7 +198,7 @@ final class FullDiskIT {
 
     /** The server's own disk: what is to be archived is written there first. */
     @Test
-    void whatAFullServerAcknowledgedIsArchivedLater() throws Exception {
+    void writesAcknowledgedOnAFullDiskAreArchivedLater() throws Exception {
         int keys = 0;
         try (SmallDisk disk = SmallDisk.mount(directory.resolve("disk"), "24m");
                 RunningServer server = RunningServer.start(
@@ -229,7 +229,7 @@ final class FullDiskIT {
     }
 
     @Test
-    void aRestoreIsCalledAgainWhenThereIsRoom() throws Exception {
+    void restoreCanBeRetriedWhenSpaceIsAvailable() throws Exception {
         try (RunningServer server = RunningServer.start(
                         "--archive-dir", archive.toString(), "--archive-timeout", "1", "--backup-interval", "0");
                 RespClient client = new RespClient(server.port())) {

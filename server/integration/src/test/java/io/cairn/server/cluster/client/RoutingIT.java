@@ -109,7 +109,7 @@ final class RoutingIT {
     }
 
     @Test
-    void sendsClientsToTheNodeThatHasTheSlot() throws IOException {
+    void redirectsClientsToTheSlotOwner() throws IOException {
         assertTrue(slot("b") < HALF && slot("f") < HALF && slot("a") >= HALF, "b and f are here, a is not");
         assertSame("""
                 set b 1
@@ -170,7 +170,7 @@ final class RoutingIT {
     }
 
     @Test
-    void transactionsAreOfOneSlot() throws IOException {
+    void transactionsAreLimitedToOneSlot() throws IOException {
         assertSame("""
                 multi
                 set b 1
@@ -201,7 +201,7 @@ final class RoutingIT {
     }
 
     @Test
-    void scriptsKeepToWhatIsHere() throws IOException {
+    void scriptsAccessOnlyLocalSlots() throws IOException {
         assertSame("""
                 set b 1
                 eval "return redis.call('get', KEYS[1])" 1 b
@@ -250,7 +250,7 @@ final class RoutingIT {
     }
 
     @Test
-    void slotsThatMove() throws IOException {
+    void routesMigratingAndImportingSlotsAsRedisDoes() throws IOException {
         int leaving = slot("b");
         int coming = slot("a");
         try (RawClient real = new RawClient(peer.port())) {
@@ -317,7 +317,7 @@ final class RoutingIT {
 
     /** What it writes would be left behind. */
     @Test
-    void aSlotLeavesBehindScriptsThatBeganBefore() throws IOException {
+    void setslotMigratingWaitsForRunningScripts() throws IOException {
         int slot = slot("b");
         try (RawClient running = ours.connect();
                 RawClient client = ours.connect()) {
@@ -335,7 +335,7 @@ final class RoutingIT {
 
     /** Clients were sent to its new owner meanwhile, and would miss here what they wrote there. */
     @Test
-    void aSlotGoesOnLeavingWhereAScriptLasts() throws IOException {
+    void slotStaysMigratingIfALongScriptMakesSetslotBusy() throws IOException {
         int slot = slot("b");
         String[] leave = {"CLUSTER", "SETSLOT", String.valueOf(slot), "MIGRATING", otherId};
         try (RawClient running = ours.connect();
@@ -369,7 +369,7 @@ final class RoutingIT {
 
     /** It is held up, and comes again. */
     @Test
-    void askingCountsForARequestThatIsPutOff() throws IOException {
+    void askingAppliesToAPostponedRequest() throws IOException {
         int coming = slot("a");
         cluster.importFrom(coming, otherId);
         try (RawClient client = ours.connect()) {
@@ -384,7 +384,7 @@ final class RoutingIT {
 
     /** It is tried, and comes again when there is room for its reply. */
     @Test
-    void askingCountsForARequestWithALargeReply() throws IOException {
+    void askingAppliesToARequestWithALargeReply() throws IOException {
         int coming = slot("a");
         cluster.importFrom(coming, otherId);
         try (RawClient client = ours.connect()) {
@@ -402,7 +402,7 @@ final class RoutingIT {
     }
 
     @Test
-    void aKeyThatIsHereIsServedUntilItHasLeft() throws IOException {
+    void localKeyIsServedUntilItHasMigrated() throws IOException {
         int slot = slot("b");
         try (RawClient client = ours.connect()) {
             client.call("FLUSHALL");
@@ -433,7 +433,7 @@ final class RoutingIT {
     }
 
     @Test
-    void whoWaitsIsSentAfterTheSlot() throws IOException {
+    void blockedClientIsRedirectedWhenItsSlotMoves() throws IOException {
         int slot = slot("b");
         try (RawClient waiting = ours.connect();
                 RawClient listening = ours.connect()) {
@@ -507,7 +507,7 @@ final class RoutingIT {
     }
 
     @Test
-    void otherNodesAreToldWhatClientsPublish() throws IOException {
+    void publishedMessagesAreForwardedToOtherNodes() throws IOException {
         try (RawClient client = ours.connect()) {
             assertEquals(":0\r\n", client.call("PUBLISH", "news", "x"));
             assertEquals(":0\r\n", client.call("SPUBLISH", "b", "x"));

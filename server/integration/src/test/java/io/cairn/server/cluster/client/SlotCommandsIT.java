@@ -136,7 +136,7 @@ final class SlotCommandsIT {
     }
 
     @Test
-    void aScanComesToEachKeyOnceAndEnds() throws Exception {
+    void scanVisitsEachKeyOnceAndTerminates() throws Exception {
         try (RunningServer ours = RunningServer.clusterNode();
                 RawClient mine = ours.connect()) {
             mine.call("CLUSTER", "ADDSLOTSRANGE", "0", "16383");

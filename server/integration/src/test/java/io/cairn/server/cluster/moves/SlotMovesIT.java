@@ -89,7 +89,7 @@ class SlotMovesIT {
     }
 
     @Test
-    void everyKindOfValueIsTheSameThere() throws IOException {
+    void everyValueTypeArrivesUnchanged() throws IOException {
         try (TwoNodes nodes = TwoNodes.start();
                 RespClient source = new RespClient(nodes.source().port());
                 RespClient target = new RespClient(nodes.target().port())) {
@@ -120,7 +120,7 @@ class SlotMovesIT {
     }
 
     @Test
-    void clientsThatUseTheSlotAreSentAfterIt() throws IOException {
+    void clientsOfTheSlotAreRedirected() throws IOException {
         try (TwoNodes nodes = TwoNodes.start();
                 RespClient client = new RespClient(nodes.source().port());
                 RespClient watching = new RespClient(nodes.source().port());

@@ -36,7 +36,7 @@ class NodeStartIT {
 
     /** CONFIG REWRITE of former versions left one in the file. */
     @Test
-    void aPrimaryInTheConfigurationCountsForNoNodeThatHasARole() throws IOException {
+    void replicaofIsIgnoredOnANodeWithAClusterRole() throws IOException {
         String[] primary = {"--replicaof", "127.0.0.1 1"};
         assertThrows(ConfigException.class, () -> start(primary).close());
         String id;
@@ -52,7 +52,7 @@ class NodeStartIT {
     /** The folder of another server makes the same node of Cairn: its id and slots, and its keys. */
     @ParameterizedTest
     @EnumSource(PeerServer.class)
-    void takesThePlaceOfARealNode(PeerServer program) throws IOException, InterruptedException {
+    void startsFromTheDirectoryOfARealNode(PeerServer program) throws IOException, InterruptedException {
         String id;
         String[] node = {"--cluster-enabled", "yes", "--cluster-port", Integer.toString(FreePort.find())};
         try (RedisProcess real = RedisProcess.start(program.program(), directory, node);

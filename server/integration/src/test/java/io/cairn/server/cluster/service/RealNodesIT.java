@@ -115,7 +115,7 @@ class RealNodesIT {
 
     @ParameterizedTest
     @EnumSource(PeerServer.class)
-    void realNodesElectOurs(PeerServer program) throws IOException, InterruptedException {
+    void realNodesElectACairnNode(PeerServer program) throws IOException, InterruptedException {
         List<Real> nodes = List.of(real(program), real(program), real(program));
         for (int i = 0; i < 3; i++) {
             own(nodes.get(i), i);
@@ -149,7 +149,7 @@ class RealNodesIT {
 
     @ParameterizedTest
     @EnumSource(PeerServer.class)
-    void oursElectsARealNode(PeerServer program) throws IOException, InterruptedException {
+    void cairnNodeVotesForARealNode(PeerServer program) throws IOException, InterruptedException {
         Real second = real(program);
         Real third = real(program);
         Real replica = real(program);

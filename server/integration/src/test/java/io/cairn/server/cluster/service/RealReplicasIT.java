@@ -68,7 +68,7 @@ class RealReplicasIT {
     @EnumSource(
             value = PeerServer.class,
             names = {"INSTALLED", "REDIS_8_6", "VALKEY_9_1"})
-    void aSlotThatComesBackHasNothingOfBefore(PeerServer program) throws IOException, InterruptedException {
+    void slotThatMigratesBackHasNoOldKeys(PeerServer program) throws IOException, InterruptedException {
         String busPort = Integer.toString(FreePort.find());
         String[] settings = {"--cluster-enabled", "yes", "--cluster-port", busPort, "--cluster-node-timeout", "600000"};
         try (RunningServer first = RunningServer.clusterNode();

@@ -162,7 +162,7 @@ class ToolIT {
 
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
-    void makesGrowsMendsAndShrinksACluster() throws IOException, InterruptedException {
+    void createsExpandsRepairsAndShrinksCluster() throws IOException, InterruptedException {
         create();
         for (int i = 0; i < KEYS; i++) {
             assertEquals("OK", call("SET", "trail:" + i, "north " + i));

@@ -107,7 +107,7 @@ final class ClientFiltersIT {
 
     /** Only a client that says so is sent to the primary, and only with commands on data. */
     @Test
-    void aReplicaRedirectsWhoCanFollow() throws IOException {
+    void replicaRedirectsClientsWithTheRedirectCapability() throws IOException {
         try (RunningServer primary = RunningServer.start();
                 RunningServer replica = RunningServer.start("--replicaof", "127.0.0.1 " + primary.port());
                 RawClient wire = replica.connect()) {

@@ -62,7 +62,7 @@ final class FieldExpiryIT {
     }
 
     @Test
-    void timesGoWithTheDataToReplicasAndIntoFiles() throws Exception {
+    void fieldExpiriesReachReplicasAndDumps() throws Exception {
         try (RunningServer one = RunningServer.start("--engine", "memory");
                 RunningServer other = RunningServer.start();
                 RespClient primary = new RespClient(one.port());
@@ -119,7 +119,7 @@ final class FieldExpiryIT {
     }
 
     @Test
-    void manyFieldsThatAreDueAtOnceGoEverywhere() throws Exception {
+    void massFieldExpiryIsReplicated() throws Exception {
         int many = 9000;
         int more = 50;
         try (Peer peer = Peer.startInstalled();

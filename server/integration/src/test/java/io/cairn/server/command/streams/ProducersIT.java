@@ -85,7 +85,7 @@ final class ProducersIT {
     }
 
     @Test
-    void followsRedisAndIsFollowed() throws IOException {
+    void replicatesFromAndToRedis() throws IOException {
         try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory, "--save", "");
                 RespClient theirs = redis.client()) {
             theirs.succeed("XADD", "s", "1-0", "a", "b");
@@ -126,7 +126,7 @@ final class ProducersIT {
 
     /** The rule is documented, and what is logged is the name: a replica that has another rule remembers the same. */
     @Test
-    void unnamedMessagesAreKnownByTheirFieldsAndValuesInAnyOrder() throws IOException {
+    void idmpautoIdentifiesMessagesByFieldsAndValuesInAnyOrder() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RespClient client = new RespClient(server.port())) {
             String id =

@@ -42,7 +42,7 @@ class KeyspaceSlotsTest {
 
     /** The log says the same as the rows. */
     @Test
-    void dropsSlotsKeyByKeyForThoseWhoRunTheLog() throws Exception {
+    void dropsSlotsKeyByKeySoThatWalReplayAgrees() throws Exception {
         try (Engine engine = open()) {
             CommandBatch batch = new CommandBatch(engine.context(), true);
             set(batch, "other");
@@ -68,7 +68,7 @@ class KeyspaceSlotsTest {
 
     /** It comes back for the key. */
     @Test
-    void passesOverAKeyThatIsInUse() throws Exception {
+    void skipsAKeyThatIsInUse() throws Exception {
         try (Engine engine = open()) {
             CommandBatch batch = new CommandBatch(engine.context(), true);
             set(batch, "{a}1");
@@ -87,7 +87,7 @@ class KeyspaceSlotsTest {
 
     /** Clients see nothing of the keys, and the next process goes on, or a replica that runs the same log. */
     @Test
-    void goesOnWhereAnotherProcessHadToEnd() throws Exception {
+    void resumesDroppingAfterARestart() throws Exception {
         try (Engine engine = open()) {
             CommandBatch batch = new CommandBatch(engine.context(), true);
             set(batch, "{a}1");
@@ -106,7 +106,7 @@ class KeyspaceSlotsTest {
 
     /** Changes of role wait for this, and a script may never end. */
     @Test
-    void dropsKeysThoughAScriptLasts() throws Exception {
+    void dropsKeysDuringALongScript() throws Exception {
         try (Engine engine = open()) {
             CommandBatch batch = new CommandBatch(engine.context(), true);
             set(batch, "key");

@@ -42,7 +42,7 @@ class ImportLinkTest {
     }
 
     @Test
-    void isReadAgainOnceLittleWaits() {
+    void resumesReadingWhenTheBufferDrains() {
         Late channel = new Late();
         ImportLink link = new ImportLink(channel, Clock.SYSTEM, () -> {});
         channel.pipeline().addLast(link);
@@ -54,7 +54,7 @@ class ImportLinkTest {
 
     /** Else it would never be read again. */
     @Test
-    void isReadAgainIfAllWasTakenBeforeItStopped() {
+    void resumesReadingIfTheBufferDrainedBeforeThePause() {
         Late channel = new Late();
         ImportLink link = new ImportLink(channel, Clock.SYSTEM, () -> {});
         channel.pipeline().addLast(link);

@@ -42,7 +42,7 @@ class LatestTextTest {
     }
 
     @Test
-    void hasTheLastTextThatFollowsAFile() throws IOException {
+    void returnsTheLatestTextForTheCurrentFile() throws IOException {
         assertNull(after("file"));
         write("file", "one", "two", "drei\u00DFig");
         assertEquals("drei\u00DFig", after("file"));
@@ -54,7 +54,7 @@ class LatestTextTest {
 
     /** An older text must not come back when the file is what it once was. */
     @Test
-    void aFileThatIsTheSameAgainIsNewer() throws IOException {
+    void rewrittenIdenticalFileSupersedesOlderTexts() throws IOException {
         write("file", "one");
         write("file");
         assertEquals("file", after("file"));
@@ -62,7 +62,7 @@ class LatestTextTest {
 
     /** Only the last write can be torn: the thread that waited for the one before had it on disk. */
     @Test
-    void aTornTextLeavesTheOneBefore() throws IOException {
+    void tornWriteKeepsThePreviousText() throws IOException {
         for (int count = 1; count <= 2; count++) {
             write("file", "one", "two".repeat(count), "last");
             byte[] whole = Files.readAllBytes(path);
@@ -76,7 +76,7 @@ class LatestTextTest {
 
     /** The power may fail at any moment, and leave of them what it likes. */
     @Test
-    void textsWithoutASyncLeaveTheLastOneThatHadOne() throws IOException {
+    void corruptUnsyncedTextsFallBackToTheLastSyncedOne() throws IOException {
         byte[] synced;
         try (LatestText latest = new LatestText(path)) {
             latest.follow("file");
@@ -94,7 +94,7 @@ class LatestTextTest {
     }
 
     @Test
-    void aTextThatDoesNotFitIsForTheFile() throws IOException {
+    void declinesATextThatDoesNotFit() throws IOException {
         String large = "x".repeat(100_000);
         try (LatestText latest = new LatestText(path)) {
             assertFalse(latest.write("text", true), "there is no file that it follows");
@@ -108,7 +108,7 @@ class LatestTextTest {
 
     /** As a crash leaves it that came while it was made, and as nobody leaves it. */
     @Test
-    void whatIsDamagedIsNoText() throws IOException {
+    void corruptTextIsIgnored() throws IOException {
         write("file", "one");
         byte[] whole = Files.readAllBytes(path);
         for (int bytes : new int[] {0, 1, 19, 21}) {

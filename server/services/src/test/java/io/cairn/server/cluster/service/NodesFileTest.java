@@ -21,7 +21,7 @@ class NodesFileTest {
     private Path directory;
 
     @Test
-    void hasTheLastTextOnceItSaysSo() throws IOException, InterruptedException {
+    void readsTheLatestTextOnceTheSaveCompletes() throws IOException, InterruptedException {
         Path path = directory.resolve("nodes.conf");
         CountDownLatch saved = new CountDownLatch(2);
         try (NodesFile file = new NodesFile(path)) {
@@ -54,7 +54,7 @@ class NodesFileTest {
 
     /** Editors put a mark in front, end lines in their own way, or save in another encoding. */
     @Test
-    void readsWhatEditorsMakeOfIt() throws IOException {
+    void readsFilesAsEditorsSaveThem() throws IOException {
         Path path = directory.resolve("nodes.conf");
         String text = "north ridge\nsouth col\n";
         try (NodesFile file = new NodesFile(path)) {
@@ -68,7 +68,7 @@ class NodesFileTest {
     }
 
     @Test
-    void isOfOneNodeAtATime() throws IOException {
+    void isLockedByOneNodeAtATime() throws IOException {
         Path path = directory.resolve("nodes.conf");
         try (NodesFile file = new NodesFile(path)) {
             assertNull(file.read());

@@ -16,7 +16,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Tests hashes with field expiration in the encodings of Redis 7.4 and Valkey 9. */
-class TimedHashTest {
+class HashFieldExpiryTest {
     private static final long FIRST = 1_700_000_000_000L;
     private static final Map<String, String> EXPECTED =
             Map.of("a", "1", "b", "2@1700000000000", "c", "3@1700000000250");
@@ -56,7 +56,7 @@ class TimedHashTest {
     }
 
     @Test
-    void readsWhatRedisWroteBeforeItsRelease() throws IOException {
+    void readsThePreReleaseEncodingsOfRedis() throws IOException {
         RdbBytes plain = rdb(12).key(22, "h").length(3).length(0).string("a").string("1");
         plain.raw(0x81).big(8, FIRST).string("b").string("2");
         check(plain.raw(0x81).big(8, FIRST + 250).string("c").string("3").end());
@@ -76,13 +76,13 @@ class TimedHashTest {
     }
 
     @Test
-    void valkeyHasNoneOfRedissTypes() {
+    void refusesRedisTypesInAValkeyDump() {
         byte[] rdb = bytes().ascii("VALKEY080").key(24, "h").raw(1, 2, 3).done();
         assertThrows(UnsupportedRdbTypeException.class, () -> RoundTripTest.read(rdb, RdbReadOptions.DEFAULT));
     }
 
     @Test
-    void refusesWhatDoesNotHold() {
+    void refusesInvalidExpiriesAndFields() {
         refuse(rdb(12).key(24, "h")
                 .little(8, -5)
                 .raw(1, 1)
@@ -103,7 +103,7 @@ class TimedHashTest {
     }
 
     @Test
-    void leavesOutEmptyOnes() throws IOException {
+    void skipsEmptyHashes() throws IOException {
         RdbBytes rdb = rdb(12).key(24, "h")
                 .little(8, 5)
                 .length(0)
@@ -116,7 +116,7 @@ class TimedHashTest {
     }
 
     @Test
-    void writesThemWhereTheReaderKnowsThem() throws IOException {
+    void writesExpiriesIfTheReaderSupportsThem() throws IOException {
         for (RdbDialect dialect : List.of(RdbDialect.REDIS_8, RdbDialect.VALKEY_9, RdbDialect.NEWEST)) {
             check(written(RdbWriteOptions.STREAM.withDialect(dialect)));
         }

@@ -23,12 +23,12 @@ import org.junit.jupiter.api.Timeout;
  * Tests fairness: an event loop polls its other sockets before it has run all requests of one client or of a large
  * group of clients.
  */
-final class TurnsIT {
+final class EventLoopFairnessIT {
     private static final int MANY = 8000;
 
     /** What has come while the client waits is run when that is over: each turn of it ends with a commit of its own. */
     @Test
-    void aLongPipelineTakesSeveralTurns() throws IOException {
+    void longPipelineSpansSeveralIterations() throws IOException {
         try (RunningServer server = RunningServer.start("--io-threads", "1");
                 RawClient wire = server.connect()) {
             assertEquals(":1\r\n", wire.call("INCR", "a"));
@@ -47,7 +47,7 @@ final class TurnsIT {
     /** With that much waiting a turn does not end, and without it it is over: the client must get on all the same. */
     @Test
     @Timeout(value = 5, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void aPipelineOfMoreBytesThanATurnMayKeepIsRun() throws IOException {
+    void pipelineAboveTheByteLimitOfAnIterationIsExecuted() throws IOException {
         try (RunningServer server = RunningServer.start("--io-threads", "1");
                 RawClient wire = server.connect();
                 RawClient other = server.connect()) {
@@ -102,7 +102,7 @@ final class TurnsIT {
 
     /** Those who do not get their turn at once keep the order of what they sent, and nobody is forgotten. */
     @Test
-    void everybodyOfACrowdIsServed() throws IOException {
+    void allOfManyClientsAreServed() throws IOException {
         try (RunningServer server = RunningServer.start("--io-threads", "1")) {
             List<RawClient> crowd = new ArrayList<>();
             for (int i = 0; i < 20; i++) {
@@ -127,7 +127,7 @@ final class TurnsIT {
 
     /** A client that leaves has what it has sent run all the same, however many turns that takes. */
     @Test
-    void whatAClientSentBeforeItLeftIsRunInTheNextTurns() throws IOException {
+    void requestsOfADisconnectedClientRunInLaterIterations() throws IOException {
         try (RunningServer server = RunningServer.start("--io-threads", "1");
                 RawClient other = server.connect()) {
             try (RawClient wire = server.connect()) {

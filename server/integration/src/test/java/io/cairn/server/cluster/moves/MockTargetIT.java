@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the source side of atomic slot migration message by message, with the test acting as the target. */
-class PlayedTargetIT {
+class MockTargetIT {
     private static final String TARGET = "b".repeat(40);
 
     private final FixedCluster cluster = new FixedCluster();
@@ -203,7 +203,7 @@ class PlayedTargetIT {
     }
 
     @Test
-    void sendsWhatIsThereThenWhatIsWritten() throws IOException {
+    void sendsSnapshotThenLaterWrites() throws IOException {
         try (Link link = replicating()) {
             client.succeed("APPEND", "b", "!");
             client.succeed("APPEND", "{06S}other", "!");
@@ -232,7 +232,7 @@ class PlayedTargetIT {
 
     /** Its address has another id now, so nobody will ever find that it has failed. Nobody else knows that it took the slot. */
     @Test
-    void slotsStayWhereTheTargetIsNoMore() throws IOException {
+    void sourceKeepsSlotsIfTheTargetNoLongerExists() throws IOException {
         cluster.lose("c".repeat(40)); // nor can this one be asked
         try (Link link = replicating()) {
             link.say("REQUEST-PAUSE");
@@ -263,7 +263,7 @@ class PlayedTargetIT {
 
     /** The source ended when the target was allowed to take the slot: writes to it wait until it is known who has it. */
     @Test
-    void aNodeThatStartsFindsOutWhoHasWhatItGave() throws IOException {
+    void restartedSourceResolvesTheOwnerOfHandedOverSlots() throws IOException {
         FixedCluster before = new FixedCluster();
         before.own(0, 8191, FixedCluster.OWN_ID);
         before.know(TARGET, listening.getLocalPort());
@@ -309,7 +309,7 @@ class PlayedTargetIT {
     }
 
     @Test
-    void slotsStayWhereTheTargetRefuses() throws IOException {
+    void sourceKeepsSlotsIfTheTargetRefuses() throws IOException {
         try (Link link = begin()) {
             link.send("-ERR no room\r\n");
             awaitEnd("failed", "Received error during handshake to target: -ERR no room");
@@ -329,7 +329,7 @@ class PlayedTargetIT {
     }
 
     @Test
-    void anEmptiedDatabaseEndsTheMove() throws IOException {
+    void flushAbortsTheMigration() throws IOException {
         for (String command : List.of("FLUSHALL", "FLUSHDB")) {
             try (Link link = replicating()) {
                 client.succeed(command);
@@ -365,7 +365,7 @@ class PlayedTargetIT {
 
     /** Nobody but the move touches slots that are on their way. */
     @Test
-    void theSlotsAreNotToBeMovedOtherwise() throws IOException {
+    void refusesOtherChangesToMigratingSlots() throws IOException {
         String other = "c".repeat(40);
         cluster.know(other, 1);
         Object[] twice = {"SLOTSRANGE", 0, 9, "NODE", TARGET, "SLOTSRANGE", 9, 12, "NODE", other};
@@ -389,7 +389,7 @@ class PlayedTargetIT {
 
     /** They change keys of all slots, or the keyspace as a whole. */
     @Test
-    void whatRunsAloneWaitsUntilItIsKnownWhoHasTheSlots() throws IOException {
+    void exclusiveCommandsWaitUntilTheSlotOwnerIsKnown() throws IOException {
         try (Link link = replicating();
                 RespClient waiting = new RespClient(node.port())) {
             link.say("REQUEST-PAUSE");
@@ -408,7 +408,7 @@ class PlayedTargetIT {
 
     /** Else the log would grow until the disk is full. */
     @Test
-    void aTargetThatIsTooSlowEndsTheMove() throws IOException {
+    void slowTargetAbortsTheMigration() throws IOException {
         try (Link link = replicating()) {
             client.succeed("CONFIG", "SET", "repl-log-bytes-max", "1mb");
             String value = "x".repeat(1 << 20);
@@ -425,7 +425,7 @@ class PlayedTargetIT {
     }
 
     @Test
-    void theOperatorEndsTheMove() throws IOException {
+    void operatorCanCancelTheMigration() throws IOException {
         try (Link link = replicating()) {
             client.succeed("CLUSTER", "CANCELSLOTMIGRATIONS");
             awaitEnd("cancelled", "");

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that a former primary discards the writes that the new primary never received. */
-class GoBackTest {
+class RewindTest {
     private static final String SELECTED = "*2\r\n$6\r\nSELECT\r\n$1\r\n";
 
     @TempDir
@@ -103,7 +103,7 @@ class GoBackTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void cutsOffWhatChangedNoData(boolean memory) throws IOException {
+    void truncatesRecordsThatChangedNoData(boolean memory) throws IOException {
         long common;
         try (Engine engine = open(path, memory, StepObserver.NONE)) {
             run(engine, 0, "SET", "a", "1");
@@ -152,7 +152,7 @@ class GoBackTest {
 
     /** Replicas have what counts, though somebody else has read nothing yet. */
     @Test
-    void whoeverOnlyReadsTheLogDoesNotKeepRowsFromGettingNewer() throws IOException {
+    void walReaderDoesNotDelayNewRollbackPoints() throws IOException {
         try (Engine engine = open(path, false, StepObserver.NONE)) {
             Wal wal = Objects.requireNonNull(engine.wal());
             engine.context().followed();
@@ -173,7 +173,7 @@ class GoBackTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void goesBackToEarlierRowsAndRunsTheLogFromThere(boolean memory) throws IOException {
+    void restoresRollbackPointAndReplaysWal(boolean memory) throws IOException {
         try (Engine engine = open(path, memory, StepObserver.NONE)) {
             run(engine, 0, "SET", "a", "1");
             engine.follow(); // a replica keeps earlier rows
@@ -206,7 +206,7 @@ class GoBackTest {
 
     /** As a successor may have it that ended in the middle of a transaction, or of a record. */
     @Test
-    void goesBackToTheEndOfTheLastUnitBefore() throws IOException {
+    void rewindsToTheEndOfTheLastCompleteUnit() throws IOException {
         try (Engine engine = open(path, false, StepObserver.NONE)) {
             run(engine, 0, "SET", "a", "1");
             engine.follow();
@@ -224,7 +224,7 @@ class GoBackTest {
     }
 
     @Test
-    void staysWhereThereAreNoRowsThatOld() throws IOException {
+    void refusesToRewindWithoutAnOldEnoughRollbackPoint() throws IOException {
         try (Engine engine = open(path, false, StepObserver.NONE)) {
             run(engine, 0, "SET", "a", "1");
             long common = engine.offset();
@@ -239,7 +239,7 @@ class GoBackTest {
 
     /** Rows that were kept behind the position are of a history that is given up. */
     @Test
-    void forgetsEarlierRowsOfWhatIsCutOff() throws IOException {
+    void discardsRollbackPointsOfTheTruncatedHistory() throws IOException {
         try (Engine engine = open(path, false, StepObserver.NONE)) {
             run(engine, 0, "SET", "a", "1");
             long common = engine.offset();
@@ -257,7 +257,7 @@ class GoBackTest {
     }
 
     @Test
-    void leavesTheOneStateOrTheOtherWhereverItEnds() throws IOException {
+    void crashAtAnyStepLeavesTheOldOrTheRewoundState() throws IOException {
         List<Path> copies = new ArrayList<>();
         Path data = path.resolve("data");
         boolean[] watched = new boolean[1];

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Tests what other clients can do while a script runs indefinitely. */
-final class BesideScriptIT {
+final class LongRunningScriptIT {
     private static final Pattern DURATION = Pattern.compile("duration_ms\r\n:(\\d+)");
     private static final int ON_A_THREAD_OF_ITS_OWN_MILLIS = 50;
     private static final String LIBRARY = "#!lua name=l\nredis.register_function('last', function(keys)"
@@ -73,7 +73,7 @@ final class BesideScriptIT {
     }
 
     @Test
-    void whatNamesItsKeysWaitsForNoneElse() throws IOException {
+    void commandsOnOtherKeysDoNotWait() throws IOException {
         try (Scene scene = new Scene("--busy-reply-threshold", "600000")) {
             RawClient wire = scene.wire;
             assertEquals(":3\r\n", wire.call("RPUSH", "l", "3", "1", "2"));
@@ -100,7 +100,7 @@ final class BesideScriptIT {
 
     /** Many more than there are threads want everything, or the script's key, and still anybody gets to the disk threads. */
     @Test
-    void whoWaitsIsToldBusyAndHoldsNoThread() throws IOException {
+    void waitingClientGetsBusyAndHoldsNoThread() throws IOException {
         try (Scene scene = new Scene("--busy-reply-threshold", "600000", "--disk-threads", "2")) {
             List<RawClient> waiting = new ArrayList<>();
             for (int i = 0; i < 20; i++) {
@@ -120,7 +120,7 @@ final class BesideScriptIT {
     }
 
     @Test
-    void whoWaitedGoesOnWhenTheScriptHasEnded() throws IOException {
+    void waitingClientResumesWhenTheScriptEnds() throws IOException {
         try (Scene scene = Scene.ofAWhile()) {
             try (RawClient one = scene.server.connect();
                     RawClient other = scene.server.connect()) {
@@ -141,7 +141,7 @@ final class BesideScriptIT {
 
     /** As many as there are threads for them, and one more. */
     @Test
-    void scriptsThatLastKeepNobodyFromTheDisk() throws IOException {
+    void longScriptsDoNotBlockDiskReads() throws IOException {
         try (Scene scene = new Scene("--busy-reply-threshold", "500", "--disk-threads", "2")) {
             try (RawClient second = scene.server.connect();
                     RawClient third = scene.server.connect()) {
@@ -158,7 +158,7 @@ final class BesideScriptIT {
     }
 
     @Test
-    void aChangeOfRoleEndsTheScriptAndTakesBackWhatItWrote() throws IOException {
+    void roleChangeAbortsTheScriptAndRollsBackItsWrites() throws IOException {
         try (ServerSocket primary = new ServerSocket(0, 1, InetAddress.getLoopbackAddress()); // and never answers
                 Scene scene = new Scene("--busy-reply-threshold", "600000")) {
             String port = Integer.toString(primary.getLocalPort());
@@ -176,7 +176,7 @@ final class BesideScriptIT {
     }
 
     @Test
-    void theServerEndsThoughAScriptRunsWhoseClientHasGone() throws IOException {
+    void serverShutsDownDuringAScriptOfADisconnectedClient() throws IOException {
         Scene scene = new Scene("--busy-reply-threshold", "600000");
         assertEquals("+PONG\r\n", scene.wire.call("PING"));
         int port = scene.server.port();

@@ -12,10 +12,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what happens to pending requests when their client stops sending. */
-final class LeavingIT {
+final class HalfCloseIT {
     @ParameterizedTest
     @ValueSource(strings = {"epoll", "nio"})
-    void requestsAreAnsweredThoughNothingFollows(String transport) throws IOException {
+    void requestsAreAnsweredAfterAHalfClose(String transport) throws IOException {
         try (RunningServer server = RunningServer.inMemory("--io-transport", transport)) {
             for (int i = 0; i < 100; i++) {
                 try (RawClient wire = server.connect()) {
@@ -28,7 +28,7 @@ final class LeavingIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"epoll", "nio"})
-    void repliesThatTheSocketDoesNotTakeAtOnceComeThoughNothingFollows(String transport) throws IOException {
+    void largeRepliesAreDeliveredAfterAHalfClose(String transport) throws IOException {
         try (RunningServer server = RunningServer.inMemory("--io-transport", transport);
                 RawClient other = server.connect()) {
             String value = "x".repeat(1 << 20);
@@ -49,7 +49,7 @@ final class LeavingIT {
     }
 
     @Test
-    void whatStandsBehindACommandAtTheDiskPoolIsRunThoughNothingFollows() throws IOException {
+    void requestsAfterADiskCommandRunAfterAHalfClose() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect()) {
             int many = 20_000; // more than is read while the first sleeps
@@ -61,7 +61,7 @@ final class LeavingIT {
     }
 
     @Test
-    void requestsAreRunThoughNobodyTakesTheReplies() throws IOException {
+    void requestsRunEvenIfTheClientHasDisconnected() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient other = server.connect()) {
             try (RawClient wire = server.connect()) {
@@ -78,7 +78,7 @@ final class LeavingIT {
     }
 
     @Test
-    void whoWaitsForOthersIsGoneWithWhatStandsBehind() throws IOException {
+    void halfCloseDropsABlockedClientAndItsQueuedRequests() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient other = server.connect()) {
             try (RawClient wire = server.connect()) {
@@ -97,7 +97,7 @@ final class LeavingIT {
     }
 
     @Test
-    void quitLeavesBehindWhatWaitsForTheLog() throws IOException {
+    void quitClosesAfterRepliesThatWaitForFsync() throws IOException {
         try (RunningServer server = RunningServer.start("--appendfsync", "always")) {
             for (int i = 0; i < 200; i++) {
                 try (RawClient wire = server.connect()) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that {@code verify} detects any corruption of a backup, and that {@code restore} names the corrupt file and
  * restores nothing.
  */
-final class DamagedBackupIT {
+final class CorruptBackupIT {
     @TempDir
     private Path directory;
 
@@ -66,7 +66,7 @@ final class DamagedBackupIT {
     }
 
     @Test
-    void anyFileThatIsFlippedCutMissingOrExchanged() throws IOException {
+    void detectsAnyCorruptTruncatedMissingOrSwappedFile() throws IOException {
         assertTrue(ToolRun.succeed("verify", archive).contains("files are intact"));
         List<Path> all = files();
         List<String> kinds = new ArrayList<>();
@@ -102,7 +102,7 @@ final class DamagedBackupIT {
     }
 
     @Test
-    void aManifestThatIsMissingBetweenOthers() throws IOException {
+    void detectsAMissingIntermediateManifest() throws IOException {
         List<String> names = new ArrayList<>();
         try (RunningServer server = RunningServer.start(
                         "--archive-dir", directory.resolve("another").toString());

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * commands with the same errors. Denied commands are also executed. Permitted ones are not, because they could stop the
  * server or delete its data.
  */
-final class RightsIT {
+final class PermissionsIT {
     /** A user for each row of the table; every call is about the key k and the channel c. */
     private static final List<String> USERS = List.of(
             "none on nopass ~* &* -@all",
@@ -97,7 +97,7 @@ final class RightsIT {
     }
 
     @Test
-    void everythingIsRefusedThatARealServerRefuses() throws IOException {
+    void deniesTheSameCommandsAsARealServer() throws IOException {
         // Redis is the reference for a command that both have. They differ in the key permissions of HGETEX.
         Set<String> compared = new TreeSet<>();
         for (PeerServer peer : List.of(PeerServer.REDIS_8_6, PeerServer.VALKEY_9_1)) {
@@ -133,7 +133,7 @@ final class RightsIT {
 
     /** Each category given, and taken away; and of containers, one subcommand and all but one. */
     @Test
-    void rulesMeanTheSameCommands() throws IOException {
+    void rulesMatchTheSameCommands() throws IOException {
         List<String> rules = new ArrayList<>();
         for (String category : CATEGORIES) {
             rules.add("-@all +@" + category);
@@ -207,7 +207,7 @@ final class RightsIT {
 
     /** Who is refused in a dry run is refused in earnest. */
     @Test
-    void whatIsRefusedDoesNotRun() throws IOException {
+    void deniedCommandsAreNotExecuted() throws IOException {
         try (RunningServer ours = RunningServer.inMemory();
                 RawClient operator = ours.connect()) {
             for (String rules : USERS) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Situations in which a backup tool could succeed with the wrong data, or an archive could fail unnoticed. */
-final class RightDataIT {
+final class SilentFailuresIT {
     @TempDir
     private Path directory;
 

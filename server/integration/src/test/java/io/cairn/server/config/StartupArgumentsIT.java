@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares how Cairn and a real server interpret the same command lines. */
-class StartLinesIT {
+class StartupArgumentsIT {
     private static final List<String> COMPARED =
             List.of("save", "timeout", "maxmemory", "maxmemory-samples", "loglevel");
 
@@ -59,7 +59,7 @@ class StartLinesIT {
     }
 
     @Test
-    void savePointsOfAllPlacesAddUp() throws IOException {
+    void savePointsFromAllSourcesAccumulate() throws IOException {
         compare("DIR/main.conf", "--save", "300 10");
         compare("DIR/main.conf", "--save", "300", "10", "30", "100");
         compare("DIR/main.conf", "--save", "", "--save 5 5");
@@ -68,7 +68,7 @@ class StartLinesIT {
     }
 
     @Test
-    void whatComesLastCounts() throws IOException {
+    void lastValueWins() throws IOException {
         compare("--include", "DIR/more.conf", "--timeout", "7");
         compare("--timeout", "7", "--include", "DIR/more.conf", "--include", "DIR/last.conf");
         compare("DIR/main.conf", "--include DIR/nested.conf", "--loglevel", "verbose");

@@ -18,12 +18,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how metrics are reported: to Prometheus, as a history of the last hour, and as text. */
-class FiguresTest {
+class MetricsReportingTest {
     private static final long MINUTE = 60_000;
     private static final InfoValues NONE = new InfoValues();
 
     @Test
-    void labelsMayHoldAnything() {
+    void labelsMayContainAnyCharacter() {
         Exposition page = new Exposition();
         Metric metric = new Metric("a_total", "counter", "-", 1, "with a \\");
         page.add(metric, 1, "name", "a \"b\" \\ c\nd");
@@ -105,7 +105,7 @@ class FiguresTest {
     }
 
     @Test
-    void whatLiesBetweenTwoMinutesIsHowTheServerDidMeanwhile() {
+    void historyReportsCallsAndLatencyPerInterval() {
         Counters counters = new Counters(Clock.SYSTEM);
         CommandCounters thread = counters.newThread(1);
         History history = new History(counters);

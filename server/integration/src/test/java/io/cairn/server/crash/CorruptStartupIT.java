@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that a server refuses to start on corrupt files: it names the file, says what to do, exits with status 1, and
  * modifies nothing.
  */
-class DamageIT {
+class CorruptStartupIT {
     @TempDir
     Path path;
 
@@ -101,7 +101,7 @@ class DamageIT {
     }
 
     @Test
-    void refusesADamagedLog() throws Exception {
+    void refusesACorruptWal() throws Exception {
         Path sealed = files("wal", ".log").get(1);
         String name = sealed.getFileName().toString();
         refuses("truncated segment", name, () -> truncate(sealed, 100));
@@ -145,7 +145,7 @@ class DamageIT {
     }
 
     @Test
-    void refusesADamagedCurrent() throws Exception {
+    void refusesACorruptCurrentFile() throws Exception {
         Path current = data.resolve("CURRENT");
         refuses("junk", "CURRENT", () -> Files.writeString(current, "junk\n"));
         refuses("junk role", "CURRENT", () -> Files.writeString(current, "cairn 1 gen-000001 king\n"));
@@ -167,7 +167,7 @@ class DamageIT {
     }
 
     @Test
-    void refusesDamagedRows() throws Exception {
+    void refusesACorruptRowStore() throws Exception {
         // An older one may be there, which RocksDB deletes when it finds time.
         Path store = generation().resolve("store");
         Path manifest = store.resolve(Files.readString(store.resolve("CURRENT")).strip());
@@ -190,7 +190,7 @@ class DamageIT {
     }
 
     @Test
-    void refusesALogOfAnotherNode() throws Exception {
+    void refusesTheWalOfAnotherNode() throws Exception {
         Path other = path.resolve("other");
         try (ServerChild server = ServerChild.start(other, path.resolve("log"), null, 0, Aftermath.DIRECTIVES);
                 RespClient client = server.connect()) {
@@ -221,7 +221,7 @@ class DamageIT {
     }
 
     @Test
-    void damagedDumpIsRefusedAtEachStartAndNothingIsServedInstead() throws Exception {
+    void corruptDumpIsRefusedAtEachStartAndNothingIsServedInstead() throws Exception {
         Path dumps = path.resolve("dumps");
         Files.createDirectories(dumps);
         Path dump = dumps.resolve("dump.rdb");

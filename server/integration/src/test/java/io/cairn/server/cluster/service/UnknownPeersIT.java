@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Checks that bus connections from unknown peers use few resources and cannot lock out other nodes. */
-class StrangersIT {
+class UnknownPeersIT {
     private static final int HEADER_BYTES = 2256;
     private static final int GOSSIP_BYTES = 104;
     private static final int MAX_GOSSIP = 65_535;
@@ -43,7 +43,7 @@ class StrangersIT {
     }
 
     @Test
-    void keepNoNodeOut() throws IOException, InterruptedException {
+    void cannotLockOutOtherNodes() throws IOException, InterruptedException {
         List<Socket> strangers = new ArrayList<>();
         try (RunningServer node = RunningServer.clusterNode();
                 RunningServer other = RunningServer.clusterNode()) {

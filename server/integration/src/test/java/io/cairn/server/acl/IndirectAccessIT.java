@@ -13,9 +13,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a client cannot bypass its access restrictions by indirect means. */
-final class DoorsIT {
+final class IndirectAccessIT {
     @Test
-    void theDumpFileIsNamedAtTheStartOnly() throws IOException {
+    void dbfilenameIsAProtectedConfig() throws IOException {
         try (RunningServer ours = RunningServer.start("--enable-protected-configs", "no");
                 RawClient client = ours.connect()) {
             String reply = client.call("CONFIG", "SET", "dbfilename", "other.rdb");
@@ -30,7 +30,7 @@ final class DoorsIT {
     }
 
     @Test
-    void noDumpTakesThePlaceOfAnotherFile() throws IOException {
+    void dumpCannotOverwriteAnotherFile() throws IOException {
         try (RunningServer ours = RunningServer.start();
                 RawClient client = ours.connect()) {
             for (String name : List.of("CURRENT", "LOCK", "KNOWN-FILES", "gen-000001", "temp-1.rdb")) {
@@ -67,7 +67,7 @@ final class DoorsIT {
 
     /** The connection that is kept for the next keys belongs to whoever gave the password. */
     @Test
-    void migrateDoesNotGoOnWithTheLoginOfAnother() throws IOException {
+    void migrateDoesNotReuseAnotherClientsAuthentication() throws IOException {
         try (RunningServer target = RunningServer.start("--requirepass", "secret");
                 RunningServer ours = RunningServer.start();
                 RawClient one = ours.connect();
@@ -84,7 +84,7 @@ final class DoorsIT {
     }
 
     @Test
-    void aReplicaForgesNoLines() throws IOException {
+    void replicaCannotInjectInfoLines() throws IOException {
         try (RunningServer ours = RunningServer.start();
                 RawClient client = ours.connect()) {
             String reply = client.call("REPLCONF", "ip-address", "1.2.3.4\r\nrole:slave");
@@ -96,7 +96,7 @@ final class DoorsIT {
 
     /** What operators are shown of others' calls. */
     @Test
-    void nobodyReadsTheRulesOfAUserInTheSlowLog() throws IOException {
+    void slowLogHidesAclRules() throws IOException {
         try (RunningServer ours = RunningServer.inMemory("--slowlog-log-slower-than", "0");
                 RawClient client = ours.connect();
                 RawClient monitor = ours.connect()) {

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Compares the INFO counters with those of a real server that received the same commands. */
-final class FiguresIT {
+final class InfoCountersIT {
     /** What each command changes, hits and misses is compared. The last of each line differs in nothing but that. */
     private static final String COMMANDS = """
             set a 1
@@ -169,7 +169,7 @@ final class FiguresIT {
     }
 
     @Test
-    void countsChangesAndKeysThatWereFound() throws IOException {
+    void countsChangesHitsAndMisses() throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start();
                 RawClient theirs = new RawClient(peer.port());
@@ -227,7 +227,7 @@ final class FiguresIT {
     }
 
     @Test
-    void countsClientsThatWaitAndTheErrorsThatEndIt() throws IOException {
+    void countsBlockedClientsAndUnblockErrors() throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start()) {
             assertEquals(waited(peer.port()), waited(server.port()));

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the target side of atomic slot migration message by message, with the test acting as the source. */
-class PlayedSourceIT {
+class MockSourceIT {
     private static final String SOURCE = "b".repeat(40);
     private static final String SLOT = "3300"; // of b
 
@@ -95,7 +95,7 @@ class PlayedSourceIT {
     }
 
     @Test
-    void nobodySeesKeysThatAreNotOwnedYet() throws IOException {
+    void importedKeysAreHiddenUntilTheSlotIsOwned() throws IOException {
         try (RespClient source = begin('a')) {
             source.send("SELECT", 0);
             source.send("SET", "b", "north");
@@ -125,7 +125,7 @@ class PlayedSourceIT {
     }
 
     @Test
-    void whatComesWithoutItsEndIsDeleted() throws IOException {
+    void incompleteImportIsDeleted() throws IOException {
         try (RespClient source = begin('a')) {
             source.send("SET", "b", "north");
             source.flush();
@@ -157,7 +157,7 @@ class PlayedSourceIT {
     }
 
     @Test
-    void whatIsNoWriteOfTheseSlotsEndsTheMove() throws IOException {
+    void commandOtherThanAWriteToTheSlotsAbortsTheMigration() throws IOException {
         refuses("slot 0 is not part of the migration", "SET", "{06S}own", "there");
         refuses("is not a single-slot write command", "GET", "b");
         refuses("is not a single-slot write command", "FLUSHALL");
@@ -171,7 +171,7 @@ class PlayedSourceIT {
     }
 
     @Test
-    void aFlushEndsTheMove() throws IOException {
+    void flushAbortsTheMigration() throws IOException {
         try (RespClient source = begin('a')) {
             source.send("SET", "b", "north");
             source.flush();
@@ -189,7 +189,7 @@ class PlayedSourceIT {
 
     /** Then nothing comes any more that would notice. */
     @Test
-    void aFlushAtTheEndEndsTheMove() throws IOException {
+    void flushDuringHandoverAbortsTheMigration() throws IOException {
         try (RespClient source = begin('a')) {
             source.send("SET", "b", "north");
             say(source, "SNAPSHOT-EOF");
@@ -215,7 +215,7 @@ class PlayedSourceIT {
     }
 
     @Test
-    void theSourceNeedsTheRightToWrite() throws IOException {
+    void sourceNeedsWritePermission() throws IOException {
         client.succeed("ACL", "SETUSER", "mover", "on", ">word", "+cluster|syncslots", "+set", "~b");
         try (RespClient source = begin('a', "AUTH", "mover", "word")) {
             source.send("SET", "b", "north");
@@ -227,7 +227,7 @@ class PlayedSourceIT {
     }
 
     @Test
-    void aMoveThatCannotBeIsRefused() throws IOException {
+    void invalidMigrationIsRefused() throws IOException {
         try (RespClient source = new RespClient(node.port())) {
             String start = "Failure[message=ERR ";
             assertEquals(

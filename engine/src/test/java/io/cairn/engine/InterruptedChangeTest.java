@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what an interrupted change of the data directory leaves, and which of these states must not be opened. */
-class UnfinishedTest {
+class InterruptedChangeTest {
     @TempDir
     Path path;
 
@@ -66,7 +66,7 @@ class UnfinishedTest {
     }
 
     @Test
-    void firstGenerationThatWasNeverFinishedIsMadeAgain() throws IOException {
+    void incompleteFirstGenerationIsRecreated() throws IOException {
         Files.createDirectories(path.resolve("data").resolve("gen-000001").resolve("store"));
         Files.writeString(current(), "cairn 1 gen-000001 making\n");
         try (Engine engine = open()) {
@@ -77,7 +77,7 @@ class UnfinishedTest {
     }
 
     @Test
-    void restoreWithANoteOfFormat1BlocksAStartAndIsRestarted() throws IOException {
+    void restoreMarkerOfFormat1BlocksStartupAndRestoreRestarts() throws IOException {
         Path data = path.resolve("data");
         Path leftover =
                 Files.createDirectories(data.resolve("gen-000001/store")).resolve("000007.sst");
@@ -100,7 +100,7 @@ class UnfinishedTest {
     }
 
     @Test
-    void memoryWithoutLogThrowsNobodysDataAway() throws IOException {
+    void memoryEngineWithoutWalRefusesToDiscardExistingData() throws IOException {
         open().close();
         EngineOptions volatileMemory = options().inMemory(false);
         IOException refused = assertThrows(
@@ -110,7 +110,7 @@ class UnfinishedTest {
     }
 
     @Test
-    void missingLogOrRowsAreNotMadeAnew() throws IOException {
+    void missingWalOrRowStoreIsNotRecreated() throws IOException {
         open().close();
         for (String part : new String[] {"wal", "store"}) {
             Path there = path.resolve("data").resolve("gen-000001").resolve(part);
@@ -124,7 +124,7 @@ class UnfinishedTest {
     }
 
     @Test
-    void keyspaceThatIsNoLongerWantedIsThrownAway() throws IOException {
+    void cancelledInstallDiscardsTheStagedKeyspace() throws IOException {
         try (Engine engine = open()) {
             Staging staging = engine.stage("b".repeat(40), 500);
             staging.sink().string(0, "key".getBytes(StandardCharsets.US_ASCII), -1, new byte[3]);
@@ -158,7 +158,7 @@ class UnfinishedTest {
     }
 
     @Test
-    void emptyKeyspaceMayCrashWhileItGetsAnotherId() throws IOException {
+    void emptyKeyspaceSurvivesCrashDuringIdChange() throws IOException {
         open().close();
         try (Engine engine = Engine.open(options(), new SimpleCommands(), SnapshotSource.NONE, step -> {
             if (step == Step.IDENTITY_LOGGED) {
@@ -174,7 +174,7 @@ class UnfinishedTest {
     }
 
     @Test
-    void dataMayCrashWhileItGetsAnIdWithoutAFormerOne() throws IOException {
+    void dataSurvivesCrashDuringIdReset() throws IOException {
         SimpleCommands commands = new SimpleCommands();
         try (Engine engine = Engine.open(options(), commands, SnapshotSource.NONE, step -> {
             if (step == Step.IDENTITY_LOGGED) {

@@ -34,7 +34,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /** Stores with missing or damaged files are refused and left as they are. */
-class RocksDamageTest {
+class RocksCorruptionTest {
     @TempDir
     Path directory;
 
@@ -73,7 +73,7 @@ class RocksDamageTest {
     }
 
     @Test
-    void refusesATableWithADamagedFooter() throws IOException {
+    void refusesATableWithACorruptFooter() throws IOException {
         Path table = file(".sst");
         byte[] bytes = Files.readAllBytes(table);
         bytes[bytes.length - 3] ^= 1;
@@ -82,7 +82,7 @@ class RocksDamageTest {
     }
 
     @Test
-    void findsDamagedRowsWhenTheyAreRead() throws IOException {
+    void detectsCorruptRowsWhenTheyAreRead() throws IOException {
         Path table = file(".sst");
         byte[] bytes = Files.readAllBytes(table);
         bytes[1000] ^= 1;
@@ -102,7 +102,7 @@ class RocksDamageTest {
     }
 
     @Test
-    void refusesADamagedManifest() throws IOException {
+    void refusesACorruptManifest() throws IOException {
         Path manifest = file("MANIFEST-");
         byte[] bytes = Files.readAllBytes(manifest);
         bytes[bytes.length / 2] ^= 1;
@@ -117,7 +117,7 @@ class RocksDamageTest {
     }
 
     @Test
-    void refusesADamagedCurrent() throws IOException {
+    void refusesACorruptCurrentFile() throws IOException {
         Files.writeString(rows.resolve("CURRENT"), "nonsense");
         refuses(StorageException.class);
     }
@@ -131,7 +131,7 @@ class RocksDamageTest {
     }
 
     @Test
-    void refusesFamiliesThatItDoesNotKnow() throws Exception {
+    void refusesUnknownColumnFamilies() throws Exception {
         Path newer = directory.resolve("newer");
         RocksRowStore.open(newer, RocksOptions.small()).close();
         RocksTuning tuning = new RocksTuning(RocksOptions.small(), RocksTuning.Purpose.LIVE);
@@ -146,7 +146,7 @@ class RocksDamageTest {
     }
 
     @Test
-    void refusesFamiliesUnderOtherIds() throws Exception {
+    void refusesColumnFamiliesWithOtherIds() throws Exception {
         Path foreign = directory.resolve("foreign");
         try (Options options = new Options().setCreateIfMissing(true);
                 RocksDB db = RocksDB.open(options, foreign.toString())) {
@@ -159,7 +159,7 @@ class RocksDamageTest {
     }
 
     @Test
-    void tellsAFullDiskFromOtherFailures() {
+    void distinguishesAFullDiskFromOtherFailures() {
         Status full = new Status(Status.Code.IOError, Status.SubCode.NoSpace, "");
         StorageException failure = RocksFailures.of("write", new RocksDBException("No space left on device", full));
         assertEquals(StoreFullException.class, failure.getClass());
