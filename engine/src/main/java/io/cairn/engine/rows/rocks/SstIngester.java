@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * <p>RocksDB ingests into one column family at a time, but a {@link Memtable} must be flushed atomically:
  *
  * <ol>
- *   <li>Write and sync a file {@code memtable-FAMILY.sst} for each column family with many rows.
+ *   <li>Write and sync a file {@code window-FAMILY.sst} for each column family with many rows.
  *   <li>Write and flush one batch with the dropped ranges, all remaining rows, and an <i>intent record</i> that names
  *       those files. From this point the memtable is durable.
  *   <li>Ingest hard links to the files.
