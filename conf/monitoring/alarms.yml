@@ -1,5 +1,5 @@
 # Prometheus alerting rules. Add this file to rule_files, and name the job that scrapes the servers "cairn".
-# docs/monitoring.md describes each alert and how to respond to it.
+# The description of each alert says how to respond. docs/monitoring.md lists the problem and reason codes.
 groups:
   - name: cairn
     rules:

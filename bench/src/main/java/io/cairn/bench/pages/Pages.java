@@ -6,7 +6,6 @@ import io.cairn.server.command.Command;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
-import io.cairn.server.monitoring.Metric;
 import io.cairn.server.monitoring.Metrics;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,6 +13,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * The fully or partly generated pages, as text by path relative to the repository root.
@@ -33,13 +33,13 @@ final class Pages {
         return pages;
     }
 
+    /** Lists only the names, because the HELP lines of {@code /metrics} have the descriptions. */
     private static String metrics() {
-        StringBuilder table = new StringBuilder("| name | type | description |\n|---|---|---|\n");
-        for (Metric metric : Metrics.ofCairn()) {
-            table.append("| `").append(metric.name()).append("` | ").append(metric.type());
-            table.append(" | ").append(metric.help()).append(" |\n");
-        }
-        return table.toString();
+        return Metrics.ofCairn().stream()
+                .filter(metric -> !metric.help().startsWith("Alias of "))
+                .map(metric -> metric.name().substring("cairn_".length()))
+                .sorted()
+                .collect(Collectors.joining("`, `", "`", "`\n"));
     }
 
     private static String with(String page, String part) throws IOException {
