@@ -69,6 +69,7 @@ class RunnerIT {
     void reconnectsReplicasWithoutFullResync() throws Exception {
         String printed = run("partial --megabytes 3 --rounds 1 --stopped 1");
         assertEquals(4, count(printed, "1 of 1"), printed);
+        assertEquals(4, count(printed, "(cut|killed) +3 "), printed); // the megabytes sent
     }
 
     @Test

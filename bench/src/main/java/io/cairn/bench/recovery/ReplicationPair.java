@@ -54,8 +54,7 @@ public record ReplicationPair(ServerProcess primary, ServerProcess replica) {
 
     /** Returns the bytes that the primary has sent to replicas. */
     long sentBytes() {
-        return number(primary, "replication", "repl_sent_bytes")
-                + number(primary, "stats", "total_net_repl_output_bytes");
+        return number(primary, "stats", "total_net_repl_output_bytes");
     }
 
     static long keys(ServerProcess server) {
