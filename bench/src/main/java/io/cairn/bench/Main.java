@@ -16,6 +16,7 @@ import io.cairn.bench.recovery.SynchronousCommand;
 import io.cairn.bench.scale.EvictionCommand;
 import io.cairn.bench.scale.ScaleCommand;
 import io.cairn.bench.scale.SlowDiskCommand;
+import io.cairn.bench.soak.SoakCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -36,6 +37,7 @@ import picocli.CommandLine.Command;
             SlowDiskCommand.class,
             EvictionCommand.class,
             MixedCommand.class,
+            SoakCommand.class,
             RestartCommand.class,
             FirstSecondsCommand.class,
             FullSyncCommand.class,

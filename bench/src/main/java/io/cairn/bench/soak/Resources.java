@@ -1,0 +1,126 @@
+package io.cairn.bench.soak;
+
+import io.cairn.bench.process.Scratch;
+import io.cairn.bench.report.ResultTable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Samples of the resources that processes and directories use, and the verdict on whether they level off.
+ *
+ * <p>The first third of the samples is the warm-up. A resource has levelled off if its median in the last third exceeds
+ * that in the middle third by no more than its tolerance. Medians ignore the peaks of compactions and backups.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+final class Resources {
+    /** A resource, with the growth that it is allowed: a percentage or an amount, whichever is more. */
+    enum Kind {
+        MEMORY("RSS MiB", 5, 0),
+        DESCRIPTORS("descriptors", 10, 5),
+        THREADS("threads", 10, 5),
+        FILES("files", 10, 5),
+        DISK("disk MiB", 5, 0);
+
+        private final String label;
+        private final int percent;
+        private final int amount;
+
+        Kind(String label, int percent, int amount) {
+            this.label = label;
+            this.percent = percent;
+            this.amount = amount;
+        }
+    }
+
+    private record Series(String owner, Kind kind) {}
+
+    private final Map<Series, List<Long>> samples = new LinkedHashMap<>();
+
+    /** Samples a process and returns the values as text. */
+    String sampleProcess(String owner, long pid) throws IOException {
+        Path process = Path.of("/proc", Long.toString(pid));
+        long residentKilobytes = Files.readAllLines(process.resolve("status")).stream()
+                .filter(line -> line.startsWith("VmRSS:"))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+                .sum();
+        return add(owner, Kind.MEMORY, residentKilobytes >> 10)
+                + add(owner, Kind.DESCRIPTORS, entries(process.resolve("fd")))
+                + add(owner, Kind.THREADS, entries(process.resolve("task")));
+    }
+
+    /** Samples a directory and returns the values as text. The hard links of checkpoints take no additional space. */
+    String sampleDirectory(String owner, Path directory) throws IOException {
+        Map<Path, Long> files = Scratch.sizes(directory);
+        Map<Object, Long> inodes = new HashMap<>();
+        for (Map.Entry<Path, Long> file : files.entrySet()) {
+            try {
+                inodes.put(
+                        Files.readAttributes(file.getKey(), BasicFileAttributes.class)
+                                .fileKey(),
+                        file.getValue());
+            } catch (NoSuchFileException e) {
+                // The server has just deleted it.
+            }
+        }
+        long bytes = inodes.values().stream().mapToLong(Long::longValue).sum();
+        return add(owner, Kind.FILES, files.size()) + add(owner, Kind.DISK, bytes >> 20);
+    }
+
+    String add(String owner, Kind kind, long value) {
+        samples.computeIfAbsent(new Series(owner, kind), series -> new ArrayList<>())
+                .add(value);
+        return String.format(Locale.ROOT, "  %s %,d", kind.label, value);
+    }
+
+    /** Returns the medians of the thirds, and reports each resource that has not levelled off. */
+    ResultTable judge(Consumer<String> failures) {
+        ResultTable table =
+                new ResultTable("Median of each third", "resource", "first", "middle", "last", "growth", "peak");
+        samples.forEach((series, values) -> {
+            String name = series.owner + ": " + series.kind.label;
+            if (values.size() < 3) {
+                failures.accept(name + " has too few samples");
+                return;
+            }
+            long middle = median(values, 1);
+            long last = median(values, 2);
+            if (last - middle > Math.max(series.kind.amount, middle * series.kind.percent / 100)) {
+                failures.accept(name + " did not level off: it grew from " + middle + " to " + last);
+            }
+            table.row(
+                    name,
+                    Long.toString(median(values, 0)),
+                    Long.toString(middle),
+                    Long.toString(last),
+                    String.format(Locale.ROOT, "%+.1f %%", 100.0 * (last - middle) / Math.max(1, middle)),
+                    Long.toString(Collections.max(values)));
+        });
+        return table;
+    }
+
+    private static long median(List<Long> values, int third) {
+        List<Long> sorted = values.subList(third * values.size() / 3, (third + 1) * values.size() / 3).stream()
+                .sorted()
+                .toList();
+        return sorted.get(sorted.size() / 2);
+    }
+
+    private static long entries(Path directory) throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.count();
+        }
+    }
+}

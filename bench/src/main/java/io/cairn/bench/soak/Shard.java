@@ -1,0 +1,219 @@
+package io.cairn.bench.soak;
+
+import io.cairn.bench.process.MemoryLimit;
+import io.cairn.bench.process.Program;
+import io.cairn.bench.process.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.exceptions.JedisException;
+
+/**
+ * Three nodes, each under a memory limit, that form one shard and elect their primary.
+ *
+ * <p>The first node writes the archive. No failover restarts it, because a leak shows only in a long-lived process.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+final class Shard implements AutoCloseable {
+    private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(3);
+    private static final long POLL_MILLIS = 500;
+
+    /** The ways to replace a primary. */
+    enum Failover {
+        SIGKILL,
+        SIGTERM,
+        MANUAL
+    }
+
+    private final Path cairn;
+    private final List<ServerProcess> nodes = new ArrayList<>();
+    private final List<MemoryLimit> limits = new ArrayList<>();
+    private final Map<Long, Long> fullResyncsByPid = new HashMap<>();
+    private String[] archiveDirectives = {};
+
+    Shard(Path cairn) {
+        this.cairn = cairn;
+    }
+
+    /** Starts the nodes in subdirectories and creates the cluster. */
+    void create(Path directory, long memoryBytes) throws IOException, InterruptedException {
+        List<Object> create = new ArrayList<>(List.of("cluster", "create"));
+        for (String name : List.of("a", "b", "c")) {
+            MemoryLimit limit = MemoryLimit.of("cairn-soak-" + name, memoryBytes);
+            limits.add(limit);
+            String directives = "--cluster-enabled yes --cluster-node-timeout 5000 --min-replicas-to-ack 1"
+                    + " --wal-segment-bytes 16mb --wal-retention-bytes 128mb --replaced-data-retention-seconds 600"
+                    + " --cluster-port " + ServerProcess.freePort();
+            ServerProcess node = ServerProcess.peer(
+                    name,
+                    cairn.resolveSibling("cairn-server").toString(),
+                    directory.resolve(name),
+                    ServerProcess.freePort(),
+                    directives.split(" "));
+            nodes.add(node);
+            node.within(limit).start();
+            create.add("127.0.0.1:" + node.port());
+        }
+        tool(create.toArray()).orThrow();
+        awaitPrimary();
+    }
+
+    /** Restarts all nodes, the first one with an archive, which therefore does not get the WAL of the initial load. */
+    void restartWithArchive(Path archive, long backupSeconds) throws IOException, InterruptedException {
+        stop();
+        fullResyncsByPid.clear();
+        archiveDirectives = new String[] {
+            "--archive-dir", archive.toString(), "--backup-interval", Long.toString(backupSeconds), "--backup-keep", "2"
+        };
+        startStopped();
+        awaitPrimary();
+    }
+
+    List<ServerProcess> nodes() {
+        return nodes;
+    }
+
+    ServerProcess longLived() {
+        return nodes.get(0);
+    }
+
+    /** Runs a subcommand of {@code cairn}. */
+    Program tool(Object... arguments) throws IOException, InterruptedException {
+        return Program.run(Stream.concat(Stream.of(cairn), Stream.of(arguments)).toArray());
+    }
+
+    /** Replaces the primary and waits until the shard is complete again. Returns the sequence of primaries. */
+    String failOver(Failover kind) throws IOException, InterruptedException {
+        ServerProcess primary = awaitPrimary();
+        String primaries = primary.name();
+        if (primary.equals(longLived())) {
+            primary = nodes.get(kind == Failover.SIGKILL ? 1 : 2);
+            promote(primary);
+            primaries += " -> " + primary.name() + " (manual)";
+        }
+        if (kind == Failover.MANUAL) {
+            promote(longLived());
+        } else {
+            fullResyncs();
+            if (kind == Failover.SIGKILL) {
+                primary.kill();
+            } else {
+                primary.stop();
+            }
+            await("a new primary", () -> nodes.stream().filter(Shard::isRunning).anyMatch(Shard::isPrimary));
+            primary.start();
+        }
+        return primaries + " -> " + awaitPrimary().name();
+    }
+
+    /** Runs CLUSTER FAILOVER, and repeats it if it times out on a busy machine. */
+    void promote(ServerProcess node) throws IOException, InterruptedException {
+        for (int attempt = 0; !awaitPrimary().equals(node); attempt++) {
+            if (attempt == 10) {
+                throw new IOException("CLUSTER FAILOVER does not promote node " + node.name());
+            }
+            holds(() -> {
+                try (Jedis jedis = node.client()) {
+                    return jedis.clusterFailover().equals("OK");
+                }
+            });
+            within(TimeUnit.SECONDS.toNanos(10), () -> isPrimary(node));
+        }
+    }
+
+    /** Waits for a primary for which both replicas count. */
+    ServerProcess awaitPrimary() throws IOException, InterruptedException {
+        List<ServerProcess> found = new ArrayList<>();
+        await(
+                "a primary with two replicas",
+                () -> found.addAll(nodes.stream()
+                        .filter(node -> isPrimary(node) && "2".equals(node.info("replication", "counting_replicas")))
+                        .toList()));
+        return found.get(0);
+    }
+
+    /** Starts the nodes that are not running, and returns their names. */
+    List<String> startStopped() throws IOException, InterruptedException {
+        List<String> names = new ArrayList<>();
+        for (ServerProcess node : nodes) {
+            if (!isRunning(node)) {
+                node.start(node.equals(longLived()) ? archiveDirectives : new String[0]);
+                names.add(node.name());
+            }
+        }
+        return names;
+    }
+
+    /** Stops the replicas and then the primary, which avoids a failover. */
+    void stop() throws IOException, InterruptedException {
+        ServerProcess primary = awaitPrimary();
+        fullResyncs();
+        nodes.stream().filter(node -> !node.equals(primary)).forEach(ServerProcess::stop);
+        primary.stop();
+    }
+
+    /** Returns the full resyncs since the restart with an archive, including those of processes that have exited. */
+    long fullResyncs() {
+        for (ServerProcess node : nodes) {
+            if (isRunning(node)) {
+                fullResyncsByPid.put(node.pid(), Long.parseLong(String.valueOf(node.info("all", "sync_full"))));
+            }
+        }
+        return fullResyncsByPid.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    long oomKills() throws IOException {
+        long kills = 0;
+        for (MemoryLimit limit : limits) {
+            kills += limit.kills();
+        }
+        return kills;
+    }
+
+    static boolean isPrimary(ServerProcess node) {
+        return "master".equals(node.info("replication", "role"));
+    }
+
+    private static boolean isRunning(ServerProcess node) {
+        return ProcessHandle.of(node.pid()).filter(ProcessHandle::isAlive).isPresent();
+    }
+
+    static void await(String what, BooleanSupplier condition) throws IOException, InterruptedException {
+        if (!within(TIMEOUT_NANOS, condition)) {
+            throw new IOException("timed out waiting for " + what);
+        }
+    }
+
+    private static boolean within(long nanos, BooleanSupplier condition) throws InterruptedException {
+        for (long started = System.nanoTime(); System.nanoTime() - started < nanos; Thread.sleep(POLL_MILLIS)) {
+            if (holds(condition)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean holds(BooleanSupplier condition) {
+        try {
+            return condition.getAsBoolean();
+        } catch (JedisException e) {
+            return false; // A node is starting or changing its role.
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        nodes.forEach(ServerProcess::close);
+        for (MemoryLimit limit : limits) {
+            limit.close();
+        }
+    }
+}

@@ -1,0 +1,272 @@
+package io.cairn.bench.soak;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.soak.Shard.Failover;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+import redis.clients.jedis.Jedis;
+
+/**
+ * {@code cairn-bench soak}. A step that fails is recorded, and the run continues. The client's thread
+ * reports failures too.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+@Command(
+        name = "soak",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        showDefaultValues = true,
+        description = {
+            "Runs three nodes with more data than memory, with mixed types, expiry, backups and failovers.",
+            "The exit status is 0 if resource usage levels off, no acknowledged write is lost, no node exits or logs an"
+                    + " error, the replicas are equal, and a restore matches the primary. It needs the permission to"
+                    + " create cgroups, and disk space for about seven times the data."
+        })
+public final class SoakCommand implements Callable<Integer> {
+    private static final Pattern LOG_PROBLEM =
+            Pattern.compile("\\S+ \\S+ (WARN|ERROR) +.+? ([A-Z]\\w+ .*?)( \\w+=.*)?");
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(names = "--cairn", required = true, description = "The command bin/cairn of an unpacked package")
+    private Path cairn = Path.of("");
+
+    @Option(names = "--dir", required = true, description = "A new directory for data and server logs, which is kept")
+    private Path directory = Path.of("");
+
+    @Option(names = "--minutes", description = "The duration, without loading and verification")
+    private double minutes = 60;
+
+    @Option(names = "--memory", description = "The memory limit of each node in MiB")
+    private long megabytes = 320;
+
+    @Option(names = "--ratio", description = "The size of the data relative to that limit")
+    private double ratio = 10;
+
+    @Option(names = "--rate", description = "Requests per second")
+    private int rate = 1500;
+
+    @Option(names = "--seed", description = "The seed of the data and the requests")
+    private long seed = 1;
+
+    private final Set<String> failures = new ConcurrentSkipListSet<>();
+    private final Resources resources = new Resources();
+
+    @FunctionalInterface
+    private interface Step {
+        void run() throws IOException, InterruptedException;
+    }
+
+    /** Loads the data, runs the workload, and verifies the result. */
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (!(minutes > 0) || rate < 1 || !(ratio > 0)) {
+            throw new ParameterException(spec.commandLine(), "--minutes, --rate and --ratio must be positive");
+        }
+        if (Files.exists(directory)) {
+            throw new ParameterException(spec.commandLine(), "--dir " + directory + " already exists");
+        }
+        directory = directory.toAbsolutePath();
+        long dataBytes = (long) (ratio * (megabytes << 20));
+        Workload workload = new Workload(dataBytes, interval(60, 12), seed);
+        try (Shard shard = new Shard(cairn.toRealPath())) {
+            print("%s, %d MiB per node, seed %d", shard.tool("--version").orThrow(), megabytes, seed);
+            shard.create(directory, megabytes << 20);
+            print("loading %,d MiB in %,d keys", dataBytes >> 20, workload.keys());
+            new Client(shard.nodes(), this::fail).complete(workload.load());
+            shard.restartWithArchive(archive(), interval(300, 12));
+
+            Client client = new Client(shard.nodes(), this::fail);
+            soak(shard, client, workload);
+            print("%s", resources.judge(this::fail));
+            attempt("reading back", () -> readBack(client, workload));
+            attempt("expiry", () -> awaitExpiry(shard, workload.keys()));
+            attempt("comparing the replicas", () -> compareReplicas(shard));
+            attempt("comparing a restore", () -> compareRestore(shard));
+            attempt("reading the logs", () -> reportIncidents(shard));
+        }
+        print("%s", failures.isEmpty() ? "PASSED" : "FAILED\n  " + String.join("\n  ", failures));
+        return failures.isEmpty() ? 0 : 1;
+    }
+
+    private long seconds() {
+        return (long) Math.ceil(minutes * 60);
+    }
+
+    /** Returns an interval in seconds, shortened if it would not fit into the run that many times. */
+    private long interval(long seconds, int times) {
+        return Math.max(1, Math.min(seconds, seconds() / times));
+    }
+
+    private Path archive() {
+        return directory.resolve("archive");
+    }
+
+    private void soak(Shard shard, Client client, Workload workload) throws InterruptedException {
+        print("running %,d requests per second for %,d seconds", rate, seconds());
+        long started = System.nanoTime();
+        long end = started + TimeUnit.SECONDS.toNanos(seconds());
+        Thread sender = new Thread(() -> client.run(workload, rate, end), "soak-client");
+        sender.setDaemon(true);
+        sender.setUncaughtExceptionHandler((thread, e) -> fail("the client stopped: " + e));
+        sender.start();
+        // In an hour, each third has the same failovers and backups.
+        long failoverNanos = TimeUnit.SECONDS.toNanos(interval(200, 3));
+        int failovers = 0;
+        while (sender.isAlive()) {
+            if (System.nanoTime() - started > failovers * failoverNanos + failoverNanos / 2) {
+                Failover kind = Failover.values()[failovers++ % Failover.values().length];
+                String name = "failover " + failovers + " (" + kind + ")";
+                attempt(name, () -> print("%s: %s", name, shard.failOver(kind)));
+            }
+            attempt("sampling", () -> sample(shard, client));
+            sender.join(TimeUnit.SECONDS.toMillis(interval(20, 30)));
+        }
+        print("%,d requests completed, %,d per second", client.replies.get(), client.replies.get() / seconds());
+    }
+
+    private void sample(Shard shard, Client client) throws IOException, InterruptedException {
+        shard.startStopped().forEach(name -> fail("node " + name + " was not running, and has been restarted"));
+        for (ServerProcess node : shard.nodes()) {
+            print(
+                    "%s %s%s%s",
+                    node.name(),
+                    Shard.isPrimary(node) ? "primary" : "replica",
+                    resources.sampleProcess(node.name(), node.pid()),
+                    resources.sampleDirectory(node.name(), node.directory()));
+        }
+        print(
+                "archive%s; %,d requests, longest gap %,d ms",
+                resources.sampleDirectory("archive", archive()),
+                client.replies.get(),
+                TimeUnit.NANOSECONDS.toMillis(client.longestGapNanos.getAndSet(0)));
+    }
+
+    private void readBack(Client client, Workload workload) {
+        client.complete(workload.readBack());
+        print(
+                "%,d writes acknowledged, %,d of them in the ledger; %,d lost writes or wrong replies",
+                client.writes.get(), workload.ledger().writes(), client.wrongReplies.get());
+        if (workload.ledger().writes() == 0) {
+            fail("no write was acknowledged");
+        }
+    }
+
+    /** Afterwards the data no longer changes. */
+    private void awaitExpiry(Shard shard, long keys) throws IOException, InterruptedException {
+        shard.promote(shard.longLived());
+        Shard.await("exactly the " + keys + " keys that were loaded", () -> {
+            try (Jedis jedis = shard.longLived().client()) {
+                return jedis.dbSize() == keys;
+            }
+        });
+        print("all keys with a short TTL have expired, and %,d remain", keys);
+    }
+
+    private void compareReplicas(Shard shard) throws IOException, InterruptedException {
+        int port = shard.awaitPrimary().port();
+        print("%s", shard.tool("check-replicas", "-p", port, "--rate", 1000).orThrow());
+    }
+
+    private void compareRestore(Shard shard) throws IOException, InterruptedException {
+        ServerProcess primary = shard.longLived();
+        shard.promote(primary);
+        shard.tool("backup", "flush", "-p", primary.port()).orThrow();
+        shard.stop();
+        if (failures.isEmpty()) { // Otherwise the replicas may be evidence, which matters more than their space.
+            for (ServerProcess replica : shard.nodes().subList(1, 3)) {
+                Scratch.delete(replica.directory());
+            }
+        }
+        Path config = Files.writeString(directory.resolve("tools.conf"), "cluster-enabled yes\nmemory-budget 1gb\n");
+        Path restored = directory.resolve("restored");
+        // The oldest base backup has the most WAL to replay. The latest one may have none.
+        String backups = shard.tool("backup", "list", archive()).orThrow();
+        print("%s", backups);
+        String oldest = backups.lines().skip(1).findFirst().orElseThrow().split(" ", 2)[0];
+        print(
+                "%s",
+                shard.tool("backup", "restore", archive(), restored, "--base", oldest, "--config", config)
+                        .orThrow());
+        if (!digest(shard, primary.directory(), config).equals(digest(shard, restored, config))) {
+            fail("the restored data differs from that of the primary");
+        }
+    }
+
+    private JsonObject digest(Shard shard, Path data, Path config) throws IOException, InterruptedException {
+        Path dump = directory.resolve("export.rdb");
+        shard.tool("backup", "export", data, "--dump", dump, "--config", config).orThrow();
+        String output = shard.tool("rdb", "digest", "--json", dump).orThrow();
+        Files.delete(dump);
+        JsonObject digest = JsonParser.parseString(output.substring(output.indexOf('{'), output.lastIndexOf('}') + 1))
+                .getAsJsonObject();
+        digest.remove("file");
+        print("%s: %s", data.getFileName(), digest);
+        return digest;
+    }
+
+    private void reportIncidents(Shard shard) throws IOException {
+        Map<String, Integer> messages = new TreeMap<>();
+        for (ServerProcess node : shard.nodes()) {
+            for (String line : Files.readAllLines(node.log(), StandardCharsets.ISO_8859_1)) {
+                Matcher problem = LOG_PROBLEM.matcher(line);
+                if (problem.matches()) {
+                    messages.merge(problem.group(1) + " " + problem.group(2), 1, Integer::sum);
+                }
+            }
+        }
+        messages.forEach((message, count) -> print("%d times %s", count, message));
+        messages.keySet().stream()
+                .filter(message -> message.startsWith("ERROR"))
+                .forEach(this::fail);
+        print("%d full resyncs, %d OOM kills", shard.fullResyncs(), shard.oomKills());
+        if (shard.oomKills() > 0) {
+            fail("the kernel killed a node at its memory limit");
+        }
+    }
+
+    private void attempt(String name, Step step) throws InterruptedException {
+        try {
+            step.run();
+        } catch (IOException | RuntimeException e) {
+            fail(name + ": " + e);
+        }
+    }
+
+    private void fail(String message) {
+        if (failures.add(message)) {
+            print("failure: %s", message);
+        }
+    }
+
+    private void print(String format, Object... arguments) {
+        PrintWriter out = spec.commandLine().getOut();
+        String text = String.format(Locale.ROOT, format, arguments);
+        out.printf(Locale.ROOT, "%tT %s%n", LocalTime.now(ZoneId.systemDefault()), text);
+        out.flush();
+    }
+}

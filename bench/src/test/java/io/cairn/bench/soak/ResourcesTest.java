@@ -1,0 +1,53 @@
+package io.cairn.bench.soak;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.cairn.bench.soak.Resources.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ResourcesTest {
+    @Test
+    void ignoresWarmUpAndPeaks() {
+        assertEquals(List.of(), failures(Kind.DISK, 10, 50, 90, 100, 101, 99, 104, 180, 103));
+    }
+
+    @Test
+    void reportsSteadyGrowth() {
+        assertEquals(
+                List.of("a: RSS MiB did not level off: it grew from 216 to 228"),
+                failures(Kind.MEMORY, 200, 204, 208, 212, 216, 220, 224, 228, 232));
+    }
+
+    @Test
+    void allowsSmallCountsToGrowByFive() {
+        assertEquals(List.of(), failures(Kind.FILES, 10, 10, 15));
+        assertEquals(1, failures(Kind.FILES, 10, 10, 16).size());
+    }
+
+    @Test
+    void failsWithTooFewSamples() {
+        assertEquals(List.of("a: threads has too few samples"), failures(Kind.THREADS, 30, 30));
+    }
+
+    @Test
+    void countsTheSpaceOfHardLinksOnce(@TempDir Path directory) throws IOException {
+        Files.createLink(directory.resolve("link"), Files.write(directory.resolve("file"), new byte[1 << 20]));
+        assertEquals("  files 2  disk MiB 1", new Resources().sampleDirectory("a", directory));
+    }
+
+    private static List<String> failures(Kind kind, long... values) {
+        Resources resources = new Resources();
+        for (long value : values) {
+            resources.add("a", kind, value);
+        }
+        List<String> failures = new ArrayList<>();
+        resources.judge(failures::add);
+        return failures;
+    }
+}
