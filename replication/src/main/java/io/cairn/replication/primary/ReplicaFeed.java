@@ -16,8 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The primary's side of the connection to one replica. {@code docs/replication.md} ("As a primary") lists the state
- * transitions.
+ * The primary's side of the connection to one replica.
+ *
+ * <p>After a partial resync the feed is ONLINE at once. A full resync first passes through WAIT_SNAPSHOT, SEND_SNAPSHOT
+ * and, unless the length of the snapshot was announced, WAIT_ACK, because commands would hide its end marker.
  *
  * <p>While online, the feed holds a WAL position and sends file regions from it as long as the connection is writable;
  * it buffers no data. A slow replica therefore costs only a pin on the WAL. The amount of pinned WAL is limited from

@@ -3,6 +3,15 @@ package io.cairn.replication.replica;
 /**
  * The states of the link to a primary.
  *
+ * <pre>
+ *   CONNECT --> CONNECTING --> HANDSHAKE --> PSYNC --partial resync----------> CONNECTED
+ *      ^                           |           \--> TRANSFER --> INSTALL --/
+ *      +-------- GO_BACK &lt;---------+
+ * </pre>
+ *
+ * <p>Any failure returns to CONNECT with a growing backoff, except that a command that cannot be executed leads to
+ * STOPPED. A primary that does not know PSYNC gets SYNC, which leads to TRANSFER.
+ *
  * <p><i>Immutable.</i>
  */
 public enum LinkState {

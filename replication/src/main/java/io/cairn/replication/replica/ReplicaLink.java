@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replica's connection to one primary, from {@link #start} to {@link #stop}. {@code docs/replication.md} ("As a
- * replica") lists the state transitions.
+ * The replica's connection to one primary, from {@link #start} to {@link #stop}. {@link LinkState} lists the state
+ * transitions.
  *
  * <p>Complete commands and transactions are appended to the WAL verbatim as they arrive, at the primary's offsets, and
  * the {@link io.cairn.engine.replay.Applier} executes them asynchronously. The applied offset is acknowledged every
