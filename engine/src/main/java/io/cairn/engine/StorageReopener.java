@@ -26,7 +26,7 @@ final class StorageReopener {
     private final KeyspaceReplacer replacer;
     private final Clock clock;
     private final PeriodicTask task =
-            new PeriodicTask("renewal", TimeUnit.NANOSECONDS.toMillis(CHECK_NANOS), this::check);
+            new PeriodicTask("storage-reopen", TimeUnit.NANOSECONDS.toMillis(CHECK_NANOS), this::check);
     private long backoffNanos = CHECK_NANOS; // this and the following fields are confined to the thread
     private long triedNanos;
     private @Nullable String lastReason;

@@ -104,8 +104,7 @@ public final class GroupSync implements AutoCloseable {
         if (thread != null) {
             throw new IllegalStateException("already started");
         }
-        Thread started = new Thread(this::run, "wal-sync");
-        started.setDaemon(true);
+        Thread started = Threads.daemon("wal-sync", this::run);
         thread = started;
         started.start();
         appends = wal.onAppend(() -> {
@@ -148,6 +147,6 @@ public final class GroupSync implements AutoCloseable {
             return;
         }
         LockSupport.unpark(running);
-        ThreadEnd.await(running);
+        Threads.join(running);
     }
 }

@@ -26,8 +26,7 @@ public final class PeriodicTask {
     public PeriodicTask(String name, LongSupplier delayMillis, BooleanSupplier round) {
         this.delayMillis = delayMillis;
         this.round = round;
-        thread = new Thread(this::run, name);
-        thread.setDaemon(true);
+        thread = Threads.daemon(name, this::run);
     }
 
     /** Creates a task with a fixed delay after every round. */
@@ -84,6 +83,6 @@ public final class PeriodicTask {
 
     /** Waits for the current round to finish. Call it after {@link #stop}. */
     public void join() {
-        ThreadEnd.await(thread);
+        Threads.join(thread);
     }
 }

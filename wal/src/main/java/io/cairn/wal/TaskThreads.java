@@ -22,10 +22,7 @@ public final class TaskThreads implements Executor {
 
     @Override
     public synchronized void execute(Runnable task) {
-        Thread thread = new Thread(() -> run(task), role + "-" + ++started);
-        thread.setDaemon(true);
-        thread.start();
-        running.add(thread);
+        running.add(Threads.startDaemon(role + "-" + ++started, () -> run(task)));
     }
 
     private void run(Runnable task) {
@@ -39,9 +36,9 @@ public final class TaskThreads implements Executor {
         }
     }
 
-    /** Waits until no task is running, including those that other tasks start; see {@link ThreadEnd#atShutdown}. */
+    /** Waits until no task is running, including those that other tasks start; see {@link Threads#awaitAtShutdown}. */
     public void awaitAll() {
-        ThreadEnd.atShutdown(role, (timeout, unit) -> {
+        Threads.awaitAtShutdown(role, (timeout, unit) -> {
             synchronized (this) {
                 if (!running.isEmpty()) {
                     unit.timedWait(this, timeout);

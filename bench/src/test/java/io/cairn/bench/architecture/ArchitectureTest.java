@@ -14,6 +14,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.Location;
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Clock;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -463,6 +464,23 @@ class ArchitectureTest {
                 .should()
                 .accessField(Clock.class, "SYSTEM")
                 .because("a node has one clock, which tests replace")
+                .check(CLASSES);
+    }
+
+    /** The two exceptions need a thread group of their own and a subclass. */
+    @Test
+    void threadsAreCreatedInOnePlace() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage(Module.BENCH.packages())
+                .and()
+                .doNotHaveFullyQualifiedName(Threads.class.getName())
+                .and()
+                .haveNameNotMatching(".*\\.(Lifecycle|ElasticPool\\$PoolThread)")
+                .should()
+                .callConstructorWhere(DescribedPredicate.describe(
+                        "the class is Thread", call -> call.getTargetOwner().isEquivalentTo(Thread.class)))
+                .because("Threads gives every thread a name")
                 .check(CLASSES);
     }
 

@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.Step;
 import io.cairn.engine.rows.StoreFullException;
+import io.cairn.wal.Threads;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;
@@ -114,9 +115,7 @@ final class LogRetentionTask {
                 retainedBytes > 0 ? retainedBytes : WalOptions.defaults().retentionBytes();
         boolean isDue = keyspace.state().offset() - active.kept() > bytesMax;
         if (isDue && context.clock().monotonicNanos() - notBeforeNanos >= 0 && keeping.compareAndSet(false, true)) {
-            Thread thread = new Thread(this::keepRows, "image");
-            thread.setDaemon(true);
-            thread.start();
+            Threads.startDaemon("image", this::keepRows);
         }
     }
 

@@ -3,6 +3,7 @@ package io.cairn.engine.maintenance;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -38,9 +39,7 @@ final class Reclaimer {
         }
         reclaimed = offset;
         working = true;
-        Thread thread = new Thread(() -> reclaim(keyspace), "rows-reclaim");
-        thread.setDaemon(true);
-        thread.start();
+        Threads.startDaemon("rows-reclaim", () -> reclaim(keyspace));
     }
 
     private void reclaim(Keyspace keyspace) {

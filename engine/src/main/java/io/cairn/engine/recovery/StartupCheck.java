@@ -3,6 +3,7 @@ package io.cairn.engine.recovery;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Generation;
+import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Validates the data directory on its own thread ({@code early-look}) while the server is initializing. It changes
+ * Validates the data directory on its own thread ({@code startup-check}) while the server is initializing. It changes
  * nothing.
  *
  * <p>This only shortens startup. If the check fails, the directory is examined again when it is opened, and the error
@@ -30,21 +31,16 @@ public final class StartupCheck {
     /** Starts the check. {@link #await} must be called before the directory is modified or released. */
     public static StartupCheck start(DataDirectory data, EngineOptions options) {
         CompletableFuture<@Nullable String> result = new CompletableFuture<>();
-        Thread thread = new Thread(
-                () -> {
-                    @Nullable String found = null;
-                    try {
-                        found = check(data, options);
-                    } catch (IOException | RuntimeException e) {
-                        LOG.debug(
-                                "startup check failed; the data directory will be examined again when it is opened", e);
-                    } finally {
-                        result.complete(found);
-                    }
-                },
-                "early-look");
-        thread.setDaemon(true);
-        thread.start();
+        Threads.startDaemon("startup-check", () -> {
+            @Nullable String found = null;
+            try {
+                found = check(data, options);
+            } catch (IOException | RuntimeException e) {
+                LOG.debug("startup check failed; the data directory will be examined again when it is opened", e);
+            } finally {
+                result.complete(found);
+            }
+        });
         return new StartupCheck(result);
     }
 

@@ -1,6 +1,6 @@
 package io.cairn.engine.rows;
 
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -188,6 +188,6 @@ public final class ElasticPool<T> implements AutoCloseable {
             started = new ArrayList<>(threads);
         }
         started.remove(Thread.currentThread());
-        started.forEach(ThreadEnd::await);
+        started.forEach(Threads::join);
     }
 }

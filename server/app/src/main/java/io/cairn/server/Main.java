@@ -7,6 +7,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.server.launch.Secrets;
+import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -151,7 +152,7 @@ public final class Main {
         Path pidFile = configuration.text(Directives.PIDFILE).isEmpty()
                 ? null
                 : writePid(configuration.path(Directives.PIDFILE));
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> shutDown(server, pidFile), "shutdown"));
+        Runtime.getRuntime().addShutdownHook(Threads.create("shutdown", () -> shutDown(server, pidFile)));
         AtomicBoolean isShuttingDown = new AtomicBoolean();
         Signals.on("TERM", () -> onSignal(server, isShuttingDown));
         Signals.on("INT", () -> {
@@ -184,7 +185,7 @@ public final class Main {
 
     /** Exits from a new thread, because the shutdown may wait for the calling thread. */
     private static void exit() {
-        new Thread(() -> System.exit(0), "exit").start();
+        Threads.create("exit", () -> System.exit(0)).start();
     }
 
     /** The shutdown hook. Unless it fails, the process keeps the exit status that was passed to {@link System#exit}. */

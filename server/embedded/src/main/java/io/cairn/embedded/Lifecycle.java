@@ -1,6 +1,6 @@
 package io.cairn.embedded;
 
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -61,7 +61,7 @@ final class Lifecycle<T extends Closeable> {
         try {
             return started.join();
         } catch (CompletionException e) {
-            ThreadEnd.await(thread);
+            Threads.join(thread);
             if (e.getCause() instanceof IOException cause) {
                 throw cause;
             }
@@ -96,7 +96,7 @@ final class Lifecycle<T extends Closeable> {
     /** Stops the server and waits for it. Only the first call reports a failure. */
     void stop() throws IOException {
         stop.complete(null);
-        ThreadEnd.await(thread);
+        Threads.join(thread);
         IOException reason = failure.getAndSet(null);
         if (reason != null) {
             throw reason;

@@ -9,7 +9,7 @@ import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -94,8 +94,8 @@ public final class WriteBuffer {
     private final Journal journal;
     private final WriteThrottle throttle = new WriteThrottle();
     private final Queue<Journal.Frame> frames = new ConcurrentLinkedQueue<>();
-    private final Thread flusher = new Thread(this::runFlusher, "rows-flush");
-    private final Thread journalWriter = new Thread(this::runJournalWriter, "rows-journal");
+    private final Thread flusher = Threads.daemon("rows-flush", this::runFlusher);
+    private final Thread journalWriter = Threads.daemon("rows-journal", this::runJournalWriter);
     private final ReentrantLock flushing = new ReentrantLock();
     private final ReentrantLock adding = new ReentrantLock(); // last in the lock order
     private final LongAdder skipped = new LongAdder(); // deleted entries that cursors have examined
@@ -130,10 +130,8 @@ public final class WriteBuffer {
         journal.read(flushedFrame, this::recover);
         memtables.active.records.seal();
         updateFillLevel();
-        for (Thread thread : List.of(flusher, journalWriter)) {
-            thread.setDaemon(true);
-            thread.start();
-        }
+        flusher.start();
+        journalWriter.start();
     }
 
     private void recover(ByteBuffer frame, long number) {
@@ -597,7 +595,7 @@ public final class WriteBuffer {
         closed = true;
         for (Thread thread : List.of(flusher, journalWriter)) {
             LockSupport.unpark(thread);
-            ThreadEnd.await(thread);
+            Threads.join(thread);
         }
     }
 }

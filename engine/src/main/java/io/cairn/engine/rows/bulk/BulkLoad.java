@@ -15,7 +15,7 @@ import io.cairn.engine.rows.rocks.RocksTuning;
 import io.cairn.engine.rows.rocks.RocksWriter;
 import io.cairn.engine.rows.rocks.SortedFiles;
 import io.cairn.engine.rows.rocks.SstIngester;
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -204,15 +204,13 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         /** Writes a table in the background. SYSTEM rows are written last, so that they never describe missing rows. */
         private void write(Table table) {
             awaitAtMost(table.family() == Family.SYSTEM ? 0 : threadsMax - 1);
-            Thread thread = new Thread(() -> add(table), "bulk-" + (tables.getAndIncrement() % PARALLELISM_MAX + 1));
-            thread.setDaemon(true);
-            thread.start();
-            threads.add(thread);
+            String name = "bulk-" + (tables.getAndIncrement() % PARALLELISM_MAX + 1);
+            threads.add(Threads.startDaemon(name, () -> add(table)));
         }
 
         private void awaitAtMost(int count) {
             while (threads.size() > count) {
-                ThreadEnd.await(threads.remove());
+                Threads.join(threads.remove());
             }
             requireNoFailure();
         }

@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.cache;
 
 import io.cairn.engine.rows.MemoryPool;
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -35,7 +36,7 @@ final class CacheSizer {
     private final MemoryPool pool;
     private final MemoryPool.Lease counted;
     private final MemoryPool.Lease yielding;
-    private final Thread thread = new Thread(this::run, "cache-memory");
+    private final Thread thread = Threads.daemon("cache-memory", this::run);
     private volatile boolean isClosed;
 
     CacheSizer(RowRing rows, CacheMemory memory, long maxBytes, MemoryPool pool) {
@@ -54,7 +55,6 @@ final class CacheSizer {
     /** Starts the thread, if the cache needs one. */
     void start() {
         if (pool.isLimited() || preallocates) {
-            thread.setDaemon(true);
             thread.start();
         }
     }

@@ -6,7 +6,7 @@ import io.cairn.engine.rows.cache.HotRows;
 import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RowCache;
 import io.cairn.engine.rows.rocks.RocksDatabase;
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,19 +76,14 @@ final class CacheRefill {
     }
 
     private static Thread started(Runnable work) {
-        Thread created = new Thread(
-                () -> {
-                    try {
-                        work.run();
-                    } catch (RuntimeException | Error e) {
-                        // Either the store was closed, or a later read of these rows reports the same error.
-                        LOG.debug("cache warm-up stopped; the cache is filled on demand", e);
-                    }
-                },
-                "cache-refill");
-        created.setDaemon(true);
-        created.start();
-        return created;
+        return Threads.startDaemon("cache-refill", () -> {
+            try {
+                work.run();
+            } catch (RuntimeException | Error e) {
+                // Either the store was closed, or a later read of these rows reports the same error.
+                LOG.debug("cache warm-up stopped; the cache is filled on demand", e);
+            }
+        });
     }
 
     boolean isRunning() {
@@ -174,7 +169,7 @@ final class CacheRefill {
                 threads.add(started(() -> completed.addAndGet(range.test(from, to) ? 1 : 0)));
             }
         } finally {
-            threads.forEach(ThreadEnd::await);
+            threads.forEach(Threads::join);
         }
         return completed.get() == splits.size() + 1;
     }
@@ -210,7 +205,7 @@ final class CacheRefill {
     void close() {
         Thread running = thread;
         if (running != null) {
-            ThreadEnd.await(running);
+            Threads.join(running);
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.cache.KeyFilter;
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import java.util.concurrent.locks.Lock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -42,10 +42,7 @@ final class KeyFilterRebuilder {
             boolean isScanning = isWarming.getAsBoolean() || (previous != null && previous.isAlive());
             if (filter.isOutdated() && estimatedKeys <= filter.maxKeys() && !isScanning) {
                 filter.clear();
-                Thread scanning = new Thread(this::rebuild, "key-filter");
-                scanning.setDaemon(true);
-                scanning.start();
-                thread = scanning;
+                thread = Threads.startDaemon("key-filter", this::rebuild);
             }
         } finally {
             writing.unlock();
@@ -72,7 +69,7 @@ final class KeyFilterRebuilder {
     void close() {
         Thread scanning = thread;
         if (scanning != null) {
-            ThreadEnd.await(scanning);
+            Threads.join(scanning);
         }
     }
 }

@@ -45,7 +45,7 @@ import io.cairn.engine.rows.rocks.RocksWriter;
 import io.cairn.engine.rows.rocks.SstIngester;
 import io.cairn.engine.rows.rocks.TableSizes;
 import io.cairn.wal.BootId;
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -184,15 +184,13 @@ public final class RocksRowStore implements RowStore {
             awaitListeners();
             // The task syncs the WAL, which takes about half as long as building the files.
             FutureTask<?> task = new FutureTask<>(beforeFlush, null);
-            Thread thread = new Thread(task, "rows-flush-sync");
-            thread.setDaemon(true);
-            thread.start();
+            Thread thread = Threads.startDaemon("rows-flush-sync", task);
             MemoryPool.Lease copies = options.pool().lease(NATIVE_COPIES * memtable.heapBytes());
             try {
                 files.flush(memtable, progress, () -> awaitSuccess(thread, task));
             } finally {
                 copies.close();
-                ThreadEnd.await(thread);
+                Threads.join(thread);
             }
             for (Family family : Family.values()) {
                 splitGaps(memtable.table(family));
@@ -208,7 +206,7 @@ public final class RocksRowStore implements RowStore {
 
     /** Waits for the thread that runs a task, and throws what the task has thrown. */
     private static void awaitSuccess(Thread thread, FutureTask<?> task) {
-        ThreadEnd.await(thread);
+        Threads.join(thread);
         try {
             task.get();
         } catch (InterruptedException e) {

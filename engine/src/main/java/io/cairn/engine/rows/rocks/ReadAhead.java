@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.wal.Threads;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -18,9 +19,9 @@ import org.slf4j.LoggerFactory;
  * Prefetches rows into the block cache when a collection is read by point lookups in key order.
  *
  * <p>Readers report their position through {@link #reading}. A cache miss starts a <b>stream</b>. After a second miss
- * further along the same collection, the {@code rows-ahead} thread reads the following rows. It then stays ahead: when
- * the reader passes the middle of the last prefetched range, twice as much is prefetched, up to a limit. A single miss
- * prefetches nothing, so reading single elements of many collections costs nothing extra.
+ * further along the same collection, the {@code rows-read-ahead} thread reads the following rows. It then stays ahead:
+ * when the reader passes the middle of the last prefetched range, twice as much is prefetched, up to a limit. A single
+ * miss prefetches nothing, so reading single elements of many collections costs nothing extra.
  *
  * <p>Streams are kept in a lossy hash table, where a collision costs only cache misses. Correctness does not depend on
  * this class.
@@ -94,9 +95,7 @@ public final class ReadAhead {
     public ReadAhead(Walk walk, long bytesMax) {
         this.walk = walk;
         this.bytesMax = bytesMax;
-        this.thread = new Thread(this::work, "rows-ahead");
-        thread.setDaemon(true);
-        thread.start();
+        this.thread = Threads.startDaemon("rows-read-ahead", this::work);
     }
 
     // ---- readers

@@ -20,7 +20,7 @@ import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.rocks.DirectReads;
 import io.cairn.engine.rows.rocks.MachineMemory;
 import io.cairn.engine.rows.rocks.RocksOptions;
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -203,7 +203,7 @@ class LargerThanMemoryTest {
         store.refillCaches(row -> -1);
         Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().equals("cache-refill"))
-                .forEach(ThreadEnd::await);
+                .forEach(Threads::join);
     }
 
     /** Returns the number of misses in the row cache. */

@@ -27,6 +27,7 @@ import io.cairn.server.tool.Interruption;
 import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ProgressLine;
 import io.cairn.server.tool.ToolException;
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,8 +35,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -189,7 +188,10 @@ public final class LoadTool implements Callable<Integer> {
                 if (into.isResumed()) {
                     say(String.format(Locale.ROOT, "resuming with %,d keys already loaded", into.keys()));
                 }
-                withStackForScripts(() -> into.load(load));
+                Threads.call("load", Worker.STACK_BYTES, () -> {
+                    into.load(load);
+                    return null;
+                });
             } finally {
                 progress = null;
             }
@@ -209,34 +211,6 @@ public final class LoadTool implements Callable<Integer> {
     }
 
     private record Result(Path directory, long keys, long expiredKeys, long failedCommands, double seconds) {}
-
-    private interface Work {
-        void run() throws IOException;
-    }
-
-    private static void withStackForScripts(Work work) throws IOException {
-        CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-        Runnable task = () -> {
-            try {
-                work.run();
-                done.complete(null);
-            } catch (IOException | RuntimeException | Error e) {
-                done.completeExceptionally(e);
-            }
-        };
-        new Thread(null, task, "load", Worker.STACK_BYTES).start();
-        try {
-            done.join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof IOException failure) {
-                throw failure;
-            }
-            if (e.getCause() instanceof RuntimeException failure) {
-                throw failure;
-            }
-            throw e;
-        }
-    }
 
     /** Creates an appender that shows the warnings and errors of the server log to the user. */
     private Appender<ILoggingEvent> warnings(Logger log) {

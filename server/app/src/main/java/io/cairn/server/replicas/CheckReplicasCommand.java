@@ -11,6 +11,7 @@ import io.cairn.server.tool.ProgressLine;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
 import io.cairn.server.tool.ToolException;
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -162,7 +163,8 @@ public final class CheckReplicasCommand implements Callable<Integer> {
         ProgressLine progress = new ProgressLine(console.messages(), () -> progress(shards, start));
         try (progress) {
             List<CompletableFuture<Report.Shard>> running = shards.stream()
-                    .map(shard -> CompletableFuture.supplyAsync(shard::run, task -> new Thread(task, "shard").start()))
+                    .map(shard -> CompletableFuture.supplyAsync(
+                            shard::run, task -> Threads.create("shard", task).start()))
                     .toList();
             return new Report(running.stream().map(CompletableFuture::join).toList());
         }

@@ -6,6 +6,7 @@ import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
+import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -55,7 +56,7 @@ record ClusterStatus(Health health, String clusterState, long slotsOk, List<Memb
                 0,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(),
-                task -> new Thread(task, "status"));
+                task -> Threads.create("status", task));
         try {
             List<CompletableFuture<Member>> queries = nodes.stream()
                     .map(node -> CompletableFuture.supplyAsync(

@@ -1,5 +1,6 @@
 package io.cairn.server.tool;
 
+import io.cairn.wal.Threads;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -16,7 +17,7 @@ public final class Interruption implements AutoCloseable {
 
     /** Registers the action. */
     public static Interruption runs(Runnable action) {
-        Thread hook = new Thread(action, "interrupted");
+        Thread hook = Threads.create("interrupt-hook", action);
         Runtime.getRuntime().addShutdownHook(hook);
         return new Interruption(hook);
     }

@@ -1,5 +1,6 @@
 package io.cairn.server.tool;
 
+import io.cairn.wal.Threads;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -14,7 +15,7 @@ final class PasswordPrompt {
     static String read() throws IOException {
         Console console = Console.standard("cairn");
         boolean isTerminal = stty("-echo");
-        Thread restore = new Thread(() -> stty("echo"), "restore-echo");
+        Thread restore = Threads.create("restore-echo", () -> stty("echo"));
         if (isTerminal) {
             Runtime.getRuntime().addShutdownHook(restore); // for Ctrl-C at the prompt
             console.messages().print("Password: ");

@@ -9,6 +9,7 @@ import io.cairn.wal.FsDirectory;
 import io.cairn.wal.LogTruncatedException;
 import io.cairn.wal.Pin;
 import io.cairn.wal.RecordClock;
+import io.cairn.wal.Threads;
 import io.cairn.wal.Wal;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
@@ -72,7 +73,7 @@ final class Archiver {
     private final Destination destination;
     private final Path workDir;
     private final Supplier<Settings> settings;
-    private final Thread thread = new Thread(this::run, "archiver");
+    private final Thread thread = Threads.daemon("archiver", this::run);
     private final Semaphore wakeUp = new Semaphore(0);
     private volatile boolean closed;
     private boolean isAbandoned; // its thread may still be blocked, and must not change anything
@@ -105,7 +106,6 @@ final class Archiver {
         this.destination = destination;
         this.workDir = workDir;
         this.settings = settings;
-        thread.setDaemon(true);
     }
 
     void start() throws IOException {

@@ -14,6 +14,7 @@ import io.cairn.server.config.Directives;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import io.cairn.wal.PeriodicTask;
+import io.cairn.wal.Threads;
 import io.cairn.wal.Wal;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
@@ -39,8 +40,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Online backups: the BACKUP command, scheduled base backups and WAL archiving.
  *
- * <p>A base backup runs on its own thread, {@code base}. The thread {@code backup-watch} checks once per second whether
- * one is due, and whether the archive is stalled or lags too far.
+ * <p>A base backup runs on its own thread, {@code base-backup}. The thread {@code backup-watch} checks once per second
+ * whether one is due, and whether the archive is stalled or lags too far.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -201,8 +202,7 @@ public final class BackupService implements AutoCloseable {
                 idle.release();
             }
         });
-        Thread thread = new Thread(task, "base");
-        thread.setDaemon(true);
+        Thread thread = Threads.daemon("base-backup", task);
         taking = thread;
         try {
             thread.start();

@@ -1,5 +1,6 @@
 package io.cairn.server.backup;
 
+import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayDeque;
@@ -48,10 +49,7 @@ final class Prefetcher<T, R> implements AutoCloseable {
         while (jobs.size() < WINDOW && items.hasNext()) {
             T item = items.next();
             FutureTask<R> result = new FutureTask<>(() -> reader.read(item));
-            Thread thread = new Thread(result, "prefetch");
-            thread.setDaemon(true);
-            thread.start();
-            jobs.add(new Job<>(result, thread));
+            jobs.add(new Job<>(result, Threads.startDaemon("prefetch", result)));
         }
         try {
             return jobs.remove().result().get();

@@ -1,5 +1,6 @@
 package io.cairn.server.backup;
 
+import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -50,9 +51,7 @@ final class S3Upload {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             long bytes = channel.size();
             FutureTask<Long> transfer = new FutureTask<>(() -> send(channel, bytes));
-            Thread thread = new Thread(transfer, "upload");
-            thread.setDaemon(true);
-            thread.start();
+            Threads.startDaemon("upload", transfer);
             BooleanSupplier hasExpired = timeout.start(bytes);
             while (!hasEnded(transfer)) {
                 if (!wanted.isWanted()) {

@@ -1,7 +1,7 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.rows.Need;
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import java.util.ArrayDeque;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls the conditions that suspended requests wait for. One thread, {@code waits}, polls them all, so such a request
- * occupies no thread.
+ * Polls the conditions that suspended requests wait for. One thread, {@code condition-poller}, polls them all, so such
+ * a request occupies no thread.
  *
  * <p>A request may wait for another batch to release its keys, for a pause to end, or for pub/sub back-pressure to
  * clear. Heap reservations are granted in FIFO order and have their own queue.
@@ -35,9 +35,7 @@ final class ConditionPoller implements AutoCloseable {
     /** Starts the polling thread, which also calls {@code tick} at least four times per second. */
     ConditionPoller(Runnable tick) {
         this.tick = tick;
-        thread = new Thread(this::watch, "waits");
-        thread.setDaemon(true);
-        thread.start();
+        thread = Threads.startDaemon("condition-poller", this::watch);
     }
 
     /**
@@ -87,6 +85,6 @@ final class ConditionPoller implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        ThreadEnd.await(thread);
+        Threads.join(thread);
     }
 }

@@ -5,6 +5,7 @@ import io.cairn.server.session.Session;
 import io.cairn.server.stats.Activity;
 import io.cairn.server.tls.Handshakes;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Stopwatch;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -114,7 +115,7 @@ public final class Network implements AutoCloseable {
 
     private static ThreadFactory threadNames() {
         AtomicInteger number = new AtomicInteger();
-        return task -> new Thread(null, task, "io-" + number.incrementAndGet(), Worker.STACK_BYTES);
+        return task -> Threads.create("io-" + number.incrementAndGet(), Worker.STACK_BYTES, task);
     }
 
     /** Catches every failure, because a periodic task that throws is never run again. */

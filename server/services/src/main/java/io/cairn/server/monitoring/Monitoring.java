@@ -10,6 +10,7 @@ import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Stopwatch;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +56,7 @@ public final class Monitoring implements Site, AutoCloseable {
             Map.of("/", this::status, "/metrics", this::metrics, "/ready", this::ready);
     private final Map<String, CachedPage> cache = new ConcurrentHashMap<>();
     private final ThreadPoolExecutor renderThread = new ThreadPoolExecutor(
-            1, 1, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(16), task -> new Thread(task, "figures"));
+            1, 1, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(16), task -> Threads.create("metrics", task));
     private volatile CompletableFuture<Void> lastMinute = CompletableFuture.completedFuture(null);
 
     /** Creates the pages. {@code clusterInfo} supplies the fields of CLUSTER INFO, or none outside a cluster. */

@@ -6,6 +6,7 @@ import io.cairn.server.config.Directives;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.tls.Handshakes;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.Threads;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -84,7 +85,7 @@ public final class MonitoringPort implements AutoCloseable {
         if (port == 0) {
             return;
         }
-        ThreadFactory thread = task -> new Thread(task, "monitoring");
+        ThreadFactory thread = task -> Threads.create("monitoring", task);
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, thread, NioIoHandler.newFactory());
         group = loops;
         try {

@@ -7,15 +7,13 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.execution.Worker;
 import io.cairn.snapshot.rdb.RdbWriter;
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -137,7 +135,10 @@ public final class FirstStart {
                 loading,
                 LoadSteps.startingAt(engine.clock().wallMillis()));
         LOG.info("importing data files from={}", files.named());
-        loadWithStackForScripts(engine, load);
+        Threads.call("load", Worker.STACK_BYTES, () -> {
+            engine.load(load);
+            return null;
+        });
         long keys = engine.keyspace().state().allKeys();
         LOG.info(
                 "data files loaded from={} keys={} commands={} millis={}",
@@ -146,24 +147,5 @@ public final class FirstStart {
                 load.commands(),
                 (Stopwatch.nanos() - started) / 1_000_000);
         return keys;
-    }
-
-    private static void loadWithStackForScripts(Engine engine, FileLoad load) throws IOException {
-        Runnable loading = () -> {
-            try {
-                engine.load(load);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        };
-        try {
-            CompletableFuture.runAsync(loading, task -> new Thread(null, task, "load", Worker.STACK_BYTES).start())
-                    .join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof UncheckedIOException failure) {
-                throw failure.getCause();
-            }
-            throw e;
-        }
     }
 }

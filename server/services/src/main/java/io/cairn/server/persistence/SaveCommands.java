@@ -12,6 +12,7 @@ import io.cairn.server.command.Reply;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.session.Session;
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -67,7 +68,7 @@ public final class SaveCommands implements AutoCloseable {
 
     /** Creates the commands that save an engine's keyspace to a file. */
     public SaveCommands(Engine engine, DumpFile file) {
-        this(engine, file, work -> new Thread(work, "snapshot-save"));
+        this(engine, file, work -> Threads.daemon("snapshot-save", work));
     }
 
     SaveCommands(Engine engine, DumpFile file, ThreadFactory threads) {
@@ -254,9 +255,7 @@ public final class SaveCommands implements AutoCloseable {
             inBackground = saves;
             isDue = false;
             try {
-                Thread thread = threads.newThread(work);
-                thread.setDaemon(true);
-                thread.start();
+                threads.newThread(work).start();
             } catch (OutOfMemoryError e) { // The OS cannot create a thread, perhaps only temporarily.
                 if (saves) {
                     startedMillis = clock.monotonicMillis();

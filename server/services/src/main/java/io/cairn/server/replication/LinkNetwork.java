@@ -7,7 +7,7 @@ import io.cairn.server.session.Sessions;
 import io.cairn.server.stats.Activity;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.tls.Tls;
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -186,6 +186,6 @@ final class LinkNetwork implements Connector, AutoCloseable {
 
     @Override
     public void close() {
-        ThreadEnd.atShutdown("link", group.shutdownGracefully(0, 5, TimeUnit.SECONDS)::await);
+        Threads.awaitAtShutdown("link", group.shutdownGracefully(0, 5, TimeUnit.SECONDS)::await);
     }
 }

@@ -4,6 +4,7 @@ import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
 import io.cairn.server.config.TlsDirectives;
+import io.cairn.wal.Threads;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -76,8 +77,8 @@ public final class Tls {
                 && seconds > 0
                 && now - last >= TimeUnit.SECONDS.toMillis(seconds)
                 && checkedMillis.compareAndSet(last, now)) {
-            new Thread(this::loadIfChanged, "tls-files")
-                    .start(); // the caller, an event loop, must not wait for the disk
+            // The caller, an event loop, must not wait for the disk.
+            Threads.create("tls-reload", this::loadIfChanged).start();
         }
     }
 

@@ -4,12 +4,14 @@ import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.server.backup.Archive;
 import io.cairn.server.backup.RestoredData;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.execution.Worker;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
 import io.cairn.server.tool.ToolException;
+import io.cairn.wal.Threads;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -96,7 +98,7 @@ final class ExportCommand implements Callable<Integer> {
             throw new IOException("file " + file + " already exists");
         }
         Configuration configuration = data.of(Path.of(directory));
-        return LargeStack.call(() -> {
+        return Threads.call("export", Worker.STACK_BYTES, () -> {
             try (RestoredData from = RestoredData.open(configuration)) {
                 if (dumpFile != null) {
                     report(new RestoredData.Exported(from.dump(dumpFile.toAbsolutePath()), 0), "in " + dumpFile);

@@ -7,9 +7,11 @@ import io.cairn.server.backup.Moments;
 import io.cairn.server.backup.Restorer;
 import io.cairn.server.backup.Target;
 import io.cairn.server.config.EngineSettings;
+import io.cairn.server.execution.Worker;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.JsonOption;
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -73,7 +75,8 @@ final class RestoreCommand implements Callable<Integer> {
         Restorer.Result result;
         try (ProgressDisplay progress = new ProgressDisplay(console)) {
             Restorer restorer = new Restorer(archive.open(), clock, progress);
-            result = LargeStack.call(() -> restorer.restore(wanted, this::options, expiring));
+            result = Threads.call(
+                    "restore", Worker.STACK_BYTES, () -> restorer.restore(wanted, this::options, expiring));
         }
         if (json.isSet()) {
             console.json(new Report(

@@ -501,10 +501,10 @@ final class BackupIT {
             Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
             Files.createSymbolicLink(elsewhere.resolve("CAIRN-BACKUP"), mark);
             other.send(RawClient.request("BACKUP", "TO", elsewhere.toString()));
-            Await.await("both hang", () -> isAtArchive("archiver") && isAtArchive("base"));
+            Await.await("both hang", () -> isAtArchive("archiver") && isAtArchive("base-backup"));
             server.end();
             Files.newOutputStream(mark).close(); // they see an empty file
-            Await.await("they end", () -> !isAtArchive("archiver") && !isAtArchive("base"));
+            Await.await("they end", () -> !isAtArchive("archiver") && !isAtArchive("base-backup"));
             Files.move(aside, mark, StandardCopyOption.REPLACE_EXISTING);
             try (RunningServer next = start(directives);
                     RespClient again = new RespClient(next.port())) {

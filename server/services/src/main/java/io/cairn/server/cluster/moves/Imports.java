@@ -19,7 +19,7 @@ import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.session.Session;
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.Set;
@@ -65,7 +65,7 @@ public final class Imports implements AutoCloseable {
     private final ImportEnd end;
     private final Map<String, Import> open = new ConcurrentHashMap<>();
     private final ScheduledThreadPoolExecutor thread =
-            new ScheduledThreadPoolExecutor(1, task -> new Thread(task, "slot-imports"));
+            new ScheduledThreadPoolExecutor(1, task -> Threads.create("slot-imports", task));
     private @Nullable ScheduledFuture<?> nextCheck; // Confined to the import thread.
     private volatile boolean ends;
 
@@ -318,6 +318,6 @@ public final class Imports implements AutoCloseable {
     public void close() {
         ends = true;
         thread.shutdownNow();
-        ThreadEnd.atShutdown("slot-imports", thread::awaitTermination);
+        Threads.awaitAtShutdown("slot-imports", thread::awaitTermination);
     }
 }

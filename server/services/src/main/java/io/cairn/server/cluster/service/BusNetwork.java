@@ -13,6 +13,7 @@ import io.cairn.server.net.FailedAccepts;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.tls.Handshakes;
 import io.cairn.server.tls.Tls;
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Clock;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
@@ -72,7 +73,12 @@ final class BusNetwork implements Executor, AutoCloseable {
     private final EventLoopGroup group =
             new MultiThreadIoEventLoopGroup(1, BusNetwork::thread, NioIoHandler.newFactory());
     private final ThreadPoolExecutor names = new ThreadPoolExecutor(
-            NAMES_AT_ONCE, NAMES_AT_ONCE, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), BusNetwork::namesThread);
+            NAMES_AT_ONCE,
+            NAMES_AT_ONCE,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            work -> Threads.daemon("bus-resolver", work));
     private final LongSupplier maxQueuedBytes;
     private final Clock clock;
     private final SourceAddress source;
@@ -112,12 +118,6 @@ final class BusNetwork implements Executor, AutoCloseable {
         this.maxUnidentified = maxUnidentified;
         every(POLL_MILLIS, this::closeTimedOut);
         names.allowCoreThreadTimeOut(true);
-    }
-
-    private static Thread namesThread(Runnable work) {
-        Thread thread = new Thread(work, "bus-names");
-        thread.setDaemon(true);
-        return thread;
     }
 
     private static Thread thread(Runnable work) {

@@ -28,7 +28,7 @@ import io.cairn.server.pubsub.Broker;
 import io.cairn.server.pubsub.Message;
 import io.cairn.server.session.Topic;
 import io.cairn.server.tls.Tls;
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -89,7 +89,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private boolean isHandingOver; // Confined to the cluster-role thread, like the next field.
     private long quorumDeadlineMillis;
     private final ScheduledExecutorService role =
-            new ScheduledThreadPoolExecutor(1, task -> new Thread(task, "cluster-role"));
+            new ScheduledThreadPoolExecutor(1, task -> Threads.create("cluster-role", task));
 
     /**
      * Reads {@code nodes.conf} and sets the {@code replicaof} directive accordingly.
@@ -475,7 +475,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             role.shutdownNow(); // The queued tasks need the data.
         }
         role.shutdown();
-        ThreadEnd.atShutdown("cluster-role", role::awaitTermination);
+        Threads.awaitAtShutdown("cluster-role", role::awaitTermination);
         try {
             file.close();
         } catch (IOException e) {

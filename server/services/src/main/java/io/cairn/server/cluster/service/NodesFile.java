@@ -1,7 +1,7 @@
 package io.cairn.server.cluster.service;
 
 import io.cairn.server.config.ConfigText;
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -32,7 +32,7 @@ final class NodesFile implements AutoCloseable {
 
     private final Path path;
     private final FileChannel lock;
-    private final Thread writer = new Thread(this::write, "nodes-file");
+    private final Thread writer = Threads.daemon("nodes-file", this::write);
     private final LatestText latest; // Confined to the writer thread once that has started.
     private @Nullable String next; // This field and the following ones are guarded by this.
     private boolean isToSync;
@@ -62,7 +62,6 @@ final class NodesFile implements AutoCloseable {
                     path + " is in use by another node: each node needs its own dir or cluster-config-file");
         }
         latest = new LatestText(path.resolveSibling(path.getFileName() + ".latest"));
-        writer.setDaemon(true);
         writer.start();
     }
 
@@ -216,7 +215,7 @@ final class NodesFile implements AutoCloseable {
             isClosed = true;
             notifyAll();
         }
-        ThreadEnd.await(writer);
+        Threads.join(writer);
         latest.close();
         lock.close();
     }

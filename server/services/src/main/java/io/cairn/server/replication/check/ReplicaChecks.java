@@ -18,7 +18,7 @@ import io.cairn.server.command.Help;
 import io.cairn.server.command.Reply;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.session.Session;
-import io.cairn.wal.ThreadEnd;
+import io.cairn.wal.Threads;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
@@ -116,16 +116,12 @@ public final class ReplicaChecks implements AutoCloseable {
         check.heard();
         Check.Source source = asPrimary ? () -> logMarker(id) : () -> engine.checkpoint(check.awaitMarker());
         Thread before = previous == null ? null : previous.thread;
-        Thread thread = new Thread(
-                () -> {
-                    if (before != null) {
-                        ThreadEnd.await(before); // It may still be using the batch, or closing its checkpoint.
-                    }
-                    check.run(source);
-                },
-                "replica-check");
-        thread.setDaemon(true);
-        thread.start();
+        Thread thread = Threads.startDaemon("replica-check", () -> {
+            if (before != null) {
+                Threads.join(before); // It may still be using the batch, or closing its checkpoint.
+            }
+            check.run(source);
+        });
         latest = new Latest(check, session.id(), data, thread);
         return Reply.OK;
     }
@@ -258,7 +254,7 @@ public final class ReplicaChecks implements AutoCloseable {
         }
         if (now != null) {
             now.check.end(SHUTDOWN);
-            ThreadEnd.await(now.thread);
+            Threads.join(now.thread);
         }
     }
 }
