@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.Checkpoint;
-import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.entry.EntrySink;
@@ -25,6 +24,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.types.string.Strings;
+import io.cairn.wal.LocalFiles;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import io.cairn.wal.simulation.TestClock;
@@ -629,6 +629,6 @@ class EngineTest {
             Wal wal = Objects.requireNonNull(crashed.wal());
             assertEquals(wal.end(), crashed.keyspace().state().offset());
         }
-        DataDirectory.delete(copy);
+        LocalFiles.deleteRecursively(copy);
     }
 }

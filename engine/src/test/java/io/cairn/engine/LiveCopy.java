@@ -1,6 +1,6 @@
 package io.cairn.engine;
 
-import io.cairn.engine.directory.DataDirectory;
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -36,7 +36,7 @@ public final class LiveCopy {
             } catch (NoSuchFileException e) {
                 // deleted between the listing and the copy: once more
             }
-            DataDirectory.delete(to);
+            LocalFiles.deleteRecursively(to);
             pause();
         }
         throw new IOException(from + " did not stand still for " + ATTEMPTS + " attempts");

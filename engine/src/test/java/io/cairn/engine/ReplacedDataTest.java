@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.CommandBatch;
@@ -15,6 +14,7 @@ import io.cairn.engine.keyspace.StepObserver;
 import io.cairn.engine.maintenance.ReplacedData;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.wal.LocalFiles;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.simulation.TestClock;
@@ -229,7 +229,7 @@ class ReplacedDataTest {
             resync(engine, LogIdentity.of(OTHER), 5000, 1);
             engine.janitor().tick();
             assertTrue(engine.janitor().replacedData().bytes() > 0);
-            DataDirectory.delete(data().resolve("replaced"));
+            LocalFiles.deleteRecursively(data().resolve("replaced"));
             engine.janitor().tick();
             assertEquals(0, engine.janitor().replacedData().bytes());
         }

@@ -1,14 +1,13 @@
 package io.cairn.replication;
 
-import io.cairn.engine.directory.DataDirectory;
 import io.cairn.replication.quorum.VoterState;
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
@@ -114,8 +113,7 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
             Files.setLastModifiedTime(temporary, time()); // some JDKs report it as the creation time
             channel.force(true);
         }
-        Files.move(temporary, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
-        DataDirectory.syncDirectory(directory);
+        LocalFiles.rename(temporary, directory.resolve(NAME));
     }
 
     /**

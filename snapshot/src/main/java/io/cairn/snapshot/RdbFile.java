@@ -10,6 +10,7 @@ import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbReader;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
 import io.cairn.snapshot.rdb.RdbWriter;
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -71,7 +72,7 @@ public final class RdbFile {
         try {
             long bytes = write(temporary, header, options, content);
             Files.move(temporary, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
-            syncDirectory(directory);
+            LocalFiles.sync(directory);
             return bytes;
         } catch (Throwable t) {
             deleteAfter(t, temporary);
@@ -103,12 +104,6 @@ public final class RdbFile {
                 unsynced[0] = 0;
             }
         };
-    }
-
-    private static void syncDirectory(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
     }
 
     /** Deletes temporary files that {@link #save} left behind in processes that no longer run. */

@@ -98,17 +98,13 @@ public final class FsDirectory implements Directory {
         } catch (FileSystemException e) {
             // If the cause is anything but a lack of hard links, the copy fails with it too.
             Files.copy(source, target);
-            try (FileChannel copy = FileChannel.open(target, StandardOpenOption.READ)) {
-                copy.force(true);
-            }
+            LocalFiles.sync(target);
         }
     }
 
     @Override
     public void sync() throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+        LocalFiles.sync(path);
     }
 
     @Override

@@ -6,6 +6,8 @@
  * deletes old segments as retention and pins allow, and creates readers that follow the tail. A WAL position is a
  * replication offset. All file access goes through {@link io.cairn.wal.Directory}, so that tests can simulate any disk
  * failure. This package does not depend on commands, the row store or sockets; every other module may use it.
+ * It therefore also has their shared code for threads and files: {@link io.cairn.wal.Threads} and
+ * {@link io.cairn.wal.LocalFiles}.
  */
 @NullMarked
 package io.cairn.wal;

@@ -13,6 +13,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.rocks.FileChecksums;
 import io.cairn.engine.types.Libraries;
 import io.cairn.engine.types.StoredValues;
+import io.cairn.wal.LocalFiles;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
 import java.io.Closeable;
@@ -232,7 +233,7 @@ public final class Checkpoint implements Closeable {
     public void close() {
         try {
             view.close();
-            DataDirectory.delete(path); // the image that files() writes for the memory engine
+            LocalFiles.deleteRecursively(path); // the image that files() writes for the memory engine
         } catch (IOException e) {
             throw new StorageException("checkpoint could not be removed: " + path, e);
         } finally {

@@ -1,8 +1,8 @@
 package io.cairn.engine.directory;
 
+import io.cairn.wal.LocalFiles;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
@@ -327,7 +327,7 @@ public final class DataDirectory implements Closeable {
     /** Durably records the current generation and its stage. */
     public void current(String generation, Stage stage) throws IOException {
         if (stage != Stage.MAKING) {
-            syncDirectory(root.resolve(generation));
+            LocalFiles.sync(root.resolve(generation));
         }
         writeCurrent(generation, stage);
     }
@@ -349,8 +349,8 @@ public final class DataDirectory implements Closeable {
         String name = REPLACED_TIME.format(Instant.ofEpochMilli(wallMillis)) + "-" + generation;
         Path target = Files.createDirectories(root.resolve(REPLACED).resolve(name));
         unlocked(target).writeCurrent(generation, Stage.REPLICA);
-        syncDirectory(root.resolve(REPLACED));
-        syncDirectory(root);
+        LocalFiles.sync(root.resolve(REPLACED));
+        LocalFiles.sync(root);
     }
 
     /**
@@ -364,13 +364,13 @@ public final class DataDirectory implements Closeable {
             }
             String name = REPLACED_NAME.matcher(target.getFileName().toString()).replaceFirst("$1");
             if (name.equals(currentGeneration) || !Files.exists(generation(name))) {
-                delete(target);
+                LocalFiles.deleteRecursively(target);
                 continue;
             }
-            delete(rollbackPoints(name));
+            LocalFiles.deleteRecursively(rollbackPoints(name));
             Files.move(generation(name), target.resolve(name), StandardCopyOption.ATOMIC_MOVE);
-            syncDirectory(target);
-            syncDirectory(root);
+            LocalFiles.sync(target);
+            LocalFiles.sync(root);
             LOG.warn("kept the data that a full resync replaced path={}", target);
         }
     }
@@ -411,31 +411,23 @@ public final class DataDirectory implements Closeable {
      */
     public boolean deleteReplaced(Path directory) throws IOException {
         Path doomed = temporary(REPLACED);
-        delete(doomed);
+        LocalFiles.deleteRecursively(doomed);
         try (DataDirectory unused = openReadOnly(directory)) {
             if (unused == null) {
                 return false;
             }
             Files.move(directory, doomed, StandardCopyOption.ATOMIC_MOVE);
         }
-        syncDirectory(root.resolve(REPLACED));
-        delete(doomed);
+        LocalFiles.sync(root.resolve(REPLACED));
+        LocalFiles.deleteRecursively(doomed);
         return true;
     }
 
     /** Atomically and durably replaces a small text file. */
     public void write(String name, String text) throws IOException {
         Path temporary = root.resolve(name + ".tmp");
-        try (FileChannel channel = FileChannel.open(
-                temporary, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
-            ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
-            while (bytes.hasRemaining()) {
-                channel.write(bytes);
-            }
-            channel.force(true);
-        }
-        Files.move(temporary, root.resolve(name), StandardCopyOption.ATOMIC_MOVE);
-        syncDirectory(root);
+        LocalFiles.write(temporary, text.getBytes(StandardCharsets.UTF_8));
+        LocalFiles.rename(temporary, root.resolve(name));
     }
 
     /**
@@ -527,7 +519,7 @@ public final class DataDirectory implements Closeable {
 
     private void deleteDurably(String name) throws IOException {
         if (Files.deleteIfExists(root.resolve(name))) {
-            syncDirectory(root);
+            LocalFiles.sync(root);
         }
     }
 
@@ -575,20 +567,20 @@ public final class DataDirectory implements Closeable {
             String name = generation.getFileName().toString();
             if (!name.equals(currentGeneration) && (resumable == null || !name.equals(resumable.generation()))) {
                 LOG.info("deleting an unused generation of the data directory path={}", generation);
-                delete(generation);
+                LocalFiles.deleteRecursively(generation);
             }
         }
         for (Path unfinished : named(TEMPORARY + GENERATION)) {
-            delete(unfinished);
+            LocalFiles.deleteRecursively(unfinished);
         }
-        delete(root.resolve("checkpoints"));
-        delete(temporary("cut-off"));
-        delete(temporary(REPLACED));
+        LocalFiles.deleteRecursively(root.resolve("checkpoints"));
+        LocalFiles.deleteRecursively(temporary("cut-off"));
+        LocalFiles.deleteRecursively(temporary(REPLACED));
         Files.deleteIfExists(root.resolve(CURRENT + ".tmp"));
     }
 
     public void delete(String generation) throws IOException {
-        delete(root.resolve(generation));
+        LocalFiles.deleteRecursively(root.resolve(generation));
     }
 
     /** Returns the free space of the file system in bytes. */
@@ -599,23 +591,6 @@ public final class DataDirectory implements Closeable {
             fileSystem = found;
         }
         return found.getUsableSpace();
-    }
-
-    public static void delete(Path path) throws IOException {
-        if (!Files.exists(path)) {
-            return;
-        }
-        try (Stream<Path> walk = Files.walk(path)) {
-            for (Path each : walk.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(each);
-            }
-        }
-    }
-
-    public static void syncDirectory(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
     }
 
     @Override

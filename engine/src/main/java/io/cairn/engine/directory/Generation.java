@@ -14,6 +14,7 @@ import io.cairn.wal.CorruptLogException;
 import io.cairn.wal.ExaminedLog;
 import io.cairn.wal.FsDirectory;
 import io.cairn.wal.GroupSync;
+import io.cairn.wal.LocalFiles;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import io.cairn.wal.time.Stopwatch;
@@ -355,10 +356,10 @@ public final class Generation implements Closeable {
         Path renewed = renewed(data, name);
         if (!Files.exists(wal) && Files.exists(renewed)) {
             Files.move(renewed, wal);
-            DataDirectory.syncDirectory(data.root().resolve(name));
+            LocalFiles.sync(data.root().resolve(name));
         }
-        DataDirectory.delete(retired(data, name));
-        DataDirectory.delete(copied(data, name));
+        LocalFiles.deleteRecursively(retired(data, name));
+        LocalFiles.deleteRecursively(copied(data, name));
     }
 
     private static Path renewed(DataDirectory data, String name) {
@@ -398,13 +399,13 @@ public final class Generation implements Closeable {
 
     private static Path emptyLog(DataDirectory data, String name) throws IOException {
         Path renewed = renewed(data, name);
-        DataDirectory.delete(renewed);
+        LocalFiles.deleteRecursively(renewed);
         return Files.createDirectories(renewed);
     }
 
     private static Wal exchangeLog(DataDirectory data, EngineOptions options, String name) throws IOException {
         Path wal = data.wal(name);
-        DataDirectory.delete(retired(data, name));
+        LocalFiles.deleteRecursively(retired(data, name));
         Files.move(wal, retired(data, name)); // after a crash from here on, recovery uses the new WAL
         takeRenewedLog(data, name);
         return openWal(wal, options, 0, -1, options.newId());
@@ -456,13 +457,13 @@ public final class Generation implements Closeable {
         Wal wal = keyspace.wal();
         if (wal != null) {
             Path copy = copied(data, name);
-            DataDirectory.delete(copy);
+            LocalFiles.deleteRecursively(copy);
             FsDirectory directory = FsDirectory.open(copy);
             try {
                 wal.copyTo(directory, wal.end(), wal.streamDbAt(wal.end()), wal.identity());
                 ExaminedLog.of(directory, options.wal(), wal.floor());
             } catch (IOException | RuntimeException e) {
-                DataDirectory.delete(copy);
+                LocalFiles.deleteRecursively(copy);
                 throw e;
             }
         }
@@ -477,7 +478,7 @@ public final class Generation implements Closeable {
         if (wal == null) {
             return this;
         }
-        DataDirectory.delete(renewed(data, name));
+        LocalFiles.deleteRecursively(renewed(data, name));
         Files.move(copied(data, name), renewed(data, name));
         return withRenewedLog(wal, data, options, steps);
     }

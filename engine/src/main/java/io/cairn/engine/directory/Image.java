@@ -11,6 +11,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.RowView;
 import io.cairn.wal.FsDirectory;
+import io.cairn.wal.LocalFiles;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -104,7 +105,7 @@ public final class Image implements Closeable {
             if (writeFile(rows)) {
                 before.run();
                 Files.move(temporary, directory.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
-                DataDirectory.syncDirectory(directory);
+                LocalFiles.sync(directory);
                 offset = atOffset;
             }
         } finally {

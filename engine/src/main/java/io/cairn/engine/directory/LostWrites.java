@@ -3,6 +3,7 @@ package io.cairn.engine.directory;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.replay.LogTail;
 import io.cairn.engine.resp.RequestEncoder;
+import io.cairn.wal.LocalFiles;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalReader;
@@ -254,8 +255,8 @@ public final class LostWrites implements LogTail.Changes, Closeable {
         Files.createDirectories(directory);
         Path named = directory.resolve(prefix + (position + 1) + "-" + end + "-" + id + SUFFIX);
         Files.move(temporary, named, StandardCopyOption.ATOMIC_MOVE);
-        DataDirectory.syncDirectory(directory);
-        DataDirectory.syncDirectory(data.root()); // the directory may be new
+        LocalFiles.sync(directory);
+        LocalFiles.sync(data.root()); // the directory may be new
         return named;
     }
 

@@ -3,6 +3,7 @@ package io.cairn.engine.directory;
 import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.Step;
 import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.wal.LocalFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,7 +58,7 @@ final class RollbackPoints implements Closeable {
                 if (file.getFileName().toString().matches("[0-9]{20}")) {
                     positions.add(Long.parseLong(file.getFileName().toString()));
                 } else {
-                    DataDirectory.delete(file); // unfinished
+                    LocalFiles.deleteRecursively(file); // unfinished
                 }
             }
         }
@@ -88,7 +89,7 @@ final class RollbackPoints implements Closeable {
                 }
             }
         }
-        DataDirectory.syncDirectory(store);
+        LocalFiles.sync(store);
         return true;
     }
 
@@ -142,7 +143,7 @@ final class RollbackPoints implements Closeable {
         }
         Path unfinished = directory.resolve("new");
         Files.createDirectories(directory);
-        DataDirectory.delete(unfinished);
+        LocalFiles.deleteRecursively(unfinished);
         madeMillis = 0;
         keyspace.store().link(unfinished);
         long position = keyspace.durableOffset(); // linking has flushed the rows
@@ -150,7 +151,7 @@ final class RollbackPoints implements Closeable {
             Files.move(unfinished, path(position));
             positions.add(position);
         } else {
-            DataDirectory.delete(unfinished);
+            LocalFiles.deleteRecursively(unfinished);
         }
         while (positions.size() > MAX_CHECKPOINTS) {
             delete(0);
@@ -175,12 +176,12 @@ final class RollbackPoints implements Closeable {
             any = true;
         }
         if (any) {
-            DataDirectory.syncDirectory(directory);
+            LocalFiles.sync(directory);
         }
     }
 
     private void delete(int index) throws IOException {
-        DataDirectory.delete(path(positions.get(index)));
+        LocalFiles.deleteRecursively(path(positions.get(index)));
         positions.remove(index);
     }
 

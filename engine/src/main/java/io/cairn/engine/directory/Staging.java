@@ -11,6 +11,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.wal.LocalFiles;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import java.io.Closeable;
@@ -151,7 +152,7 @@ public final class Staging implements Closeable {
 
     /** Starts loading keys into an empty row store, under the given replication ID. */
     public void beginKeys(String id, long offset) throws IOException {
-        DataDirectory.delete(rowsDirectory());
+        LocalFiles.deleteRecursively(rowsDirectory());
         state = AppliedState.empty(LogIdentity.of(id), options.databases(), options.slots(), offset, -1);
         if (options.memory()) {
             store = new MemoryRowStore();
@@ -291,7 +292,7 @@ public final class Staging implements Closeable {
             }
             Files.delete(aside);
         }
-        DataDirectory.syncDirectory(rowsDirectory());
+        LocalFiles.sync(rowsDirectory());
         RowStore opened = RocksRowStore.open(rowsDirectory(), options.rocks(), noBoot);
         store = opened;
         return new Keyspace(opened, null, readState(opened));
@@ -337,7 +338,7 @@ public final class Staging implements Closeable {
 
     private void createWal() throws IOException {
         AppliedState at = state();
-        DataDirectory.delete(data.wal(name)); // an earlier attempt may have created it
+        LocalFiles.deleteRecursively(data.wal(name)); // an earlier attempt may have created it
         Wal created = Generation.openWal(
                 data, options, name, at.offset(), at.streamDb(), at.identity().id());
         wal = created;

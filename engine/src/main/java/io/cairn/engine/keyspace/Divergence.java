@@ -1,13 +1,10 @@
 package io.cairn.engine.keyspace;
 
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -106,21 +103,8 @@ public final class Divergence {
         String line = found.offset() + " " + found.command() + " " + found.reason() + "\n";
         Path unfinished = to.resolveSibling(FILE + ".new");
         try {
-            try (FileChannel channel = FileChannel.open(
-                    unfinished,
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.WRITE,
-                    StandardOpenOption.TRUNCATE_EXISTING)) {
-                ByteBuffer bytes = ByteBuffer.wrap(line.getBytes(StandardCharsets.UTF_8));
-                while (bytes.hasRemaining()) {
-                    channel.write(bytes);
-                }
-                channel.force(true);
-            }
-            Files.move(unfinished, to, StandardCopyOption.ATOMIC_MOVE);
-            try (FileChannel directory = FileChannel.open(to.resolveSibling("."), StandardOpenOption.READ)) {
-                directory.force(true);
-            }
+            LocalFiles.write(unfinished, line.getBytes(StandardCharsets.UTF_8));
+            LocalFiles.rename(unfinished, to);
         } catch (IOException e) {
             throw new io.cairn.engine.rows.StorageException("failed to record the divergence", e);
         }

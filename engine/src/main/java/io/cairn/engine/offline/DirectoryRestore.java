@@ -14,6 +14,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.StoredValues;
+import io.cairn.wal.LocalFiles;
 import io.cairn.wal.LogIdentity;
 import java.io.Closeable;
 import java.io.IOException;
@@ -170,7 +171,7 @@ public final class DirectoryRestore implements Closeable {
         try (Stream<Path> files = Files.list(directory())) {
             for (Path file : files.toList()) {
                 if (!names.contains(file.getFileName().toString())) {
-                    DataDirectory.delete(file);
+                    LocalFiles.deleteRecursively(file);
                 }
             }
         }

@@ -21,6 +21,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.types.FormatPage;
 import io.cairn.engine.types.string.Strings;
+import io.cairn.wal.LocalFiles;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.time.Clock;
@@ -132,7 +133,7 @@ class ImageTest {
             id = engine.identity().id();
             offset = engine.offset();
         }
-        DataDirectory.delete(wal);
+        LocalFiles.deleteRecursively(wal);
         Files.move(before, wal); // the power failed, and the disk had said that more was synced than was
         try (Engine engine = open()) {
             assertEquals("1", read(engine, "precious"));

@@ -1,9 +1,9 @@
 package io.cairn.replication.replica;
 
-import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.Staging;
 import io.cairn.snapshot.chunk.ChunkDecoder;
 import io.cairn.snapshot.chunk.ChunkParser;
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;
@@ -180,7 +180,7 @@ final class SegmentLoader {
 
     private void complete() throws IOException {
         record(ResyncNote.LOADED);
-        DataDirectory.delete(spool);
+        LocalFiles.deleteRecursively(spool);
         staging.complete(note.point().offset(), note.snapshot().streamDb());
         outcome.complete();
     }

@@ -15,6 +15,7 @@ import io.cairn.server.config.EngineSettings;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.monitoring.Monitoring;
 import io.cairn.server.persistence.DataFiles;
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -23,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -229,11 +229,7 @@ public final class StartupRules {
             ConfigFile.load(empty, "--engine", "memory", "--wal", "no", "--dir", scratch.toString());
             return Server.commands(empty);
         } finally {
-            try (Stream<Path> files = Files.walk(scratch)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            }
+            LocalFiles.deleteRecursively(scratch);
         }
     }
 }

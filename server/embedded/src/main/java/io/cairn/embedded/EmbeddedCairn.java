@@ -1,12 +1,12 @@
 package io.cairn.embedded;
 
+import io.cairn.wal.LocalFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -91,12 +91,8 @@ public final class EmbeddedCairn implements Closeable {
     }
 
     private static void cleanUp(Path directory, boolean isTemporary) throws IOException {
-        if (isTemporary && Files.exists(directory)) {
-            try (Stream<Path> files = Files.walk(directory)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            }
+        if (isTemporary) {
+            LocalFiles.deleteRecursively(directory);
         }
     }
 

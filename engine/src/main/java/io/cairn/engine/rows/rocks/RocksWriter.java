@@ -5,6 +5,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;
@@ -109,7 +110,7 @@ public final class RocksWriter implements AutoCloseable {
                 for (String file : live.files) {
                     link(file.substring(file.lastIndexOf('/') + 1), live.manifestFileSize, to);
                 }
-                sync(to);
+                LocalFiles.sync(to);
             } catch (IOException e) {
                 RocksCheckpoint.remove(to);
                 throw RocksFailures.of("link its files", e);
@@ -126,15 +127,9 @@ public final class RocksWriter implements AutoCloseable {
         } else if (name.startsWith("MANIFEST-")) {
             copy(file, to.resolve(name), manifestBytes);
             Files.writeString(to.resolve("CURRENT"), name + "\n");
-            sync(to.resolve("CURRENT"));
+            LocalFiles.sync(to.resolve("CURRENT"));
         } else if (!name.equals("CURRENT")) {
             copy(file, to.resolve(name), Files.size(file));
-        }
-    }
-
-    static void sync(Path file) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            channel.force(true);
         }
     }
 

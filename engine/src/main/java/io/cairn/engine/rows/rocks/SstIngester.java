@@ -10,6 +10,7 @@ import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.buffer.SortedRun;
 import io.cairn.engine.rows.buffer.Table;
 import io.cairn.engine.rows.buffer.WriteBuffer;
+import io.cairn.wal.LocalFiles;
 import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -178,7 +179,7 @@ public final class SstIngester {
                                 .putLong(memtable.lastFrame())
                                 .array());
                 if (!completeFiles.isEmpty()) {
-                    RocksWriter.sync(directory);
+                    LocalFiles.sync(directory);
                     ByteBuffer intent = ByteBuffer.allocate(completeFiles.size());
                     completeFiles.forEach(family -> intent.put((byte) family.id()));
                     batch.put(system, INTENT, intent.array());
@@ -277,7 +278,7 @@ public final class SstIngester {
             for (Family family : completeFiles) {
                 Files.createLink(to.resolve(flushFile(family).getFileName()), flushFile(family));
             }
-            RocksWriter.sync(to);
+            LocalFiles.sync(to);
         });
     }
 

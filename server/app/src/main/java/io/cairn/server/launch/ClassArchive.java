@@ -1,5 +1,6 @@
 package io.cairn.server.launch;
 
+import io.cairn.wal.LocalFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -10,10 +11,8 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -121,18 +120,10 @@ final class ClassArchive {
         boolean needsRetry = false;
         for (Path work : leftovers()) {
             needsRetry |= !String.valueOf(work.getFileName()).contains(RETRY);
-            delete(work);
+            LocalFiles.deleteRecursively(work);
         }
         if (isStale() || needsRetry) {
             create(training, needsRetry ? RETRY : ".");
-        }
-    }
-
-    private static void delete(Path work) throws IOException {
-        try (Stream<Path> paths = Files.walk(work)) {
-            for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
         }
     }
 
@@ -144,13 +135,11 @@ final class ClassArchive {
             Path output = work.resolve("archive");
             if (train(options, output, work.resolve("data")) && Files.exists(output)) {
                 // A truncated archive crashes Java 17 with SIGBUS, so rename it only when it is completely on disk.
-                try (FileChannel channel = FileChannel.open(output)) {
-                    channel.force(true);
-                }
+                LocalFiles.sync(output);
                 Files.move(output, file, StandardCopyOption.ATOMIC_MOVE);
             }
         } finally {
-            delete(work);
+            LocalFiles.deleteRecursively(work);
         }
     }
 

@@ -6,6 +6,7 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.wal.CorruptLogException;
 import io.cairn.wal.FsDirectory;
+import io.cairn.wal.LocalFiles;
 import io.cairn.wal.LogTruncatedException;
 import io.cairn.wal.Pin;
 import io.cairn.wal.RecordClock;
@@ -16,13 +17,11 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -331,7 +330,7 @@ final class Archiver {
         }
         try {
             Path making = workDir.resolve("rest.new");
-            delete(making);
+            LocalFiles.deleteRecursively(making);
             wal.copyTo(FsDirectory.open(making), wal.end(), wal.streamDbAt(wal.end()), wal.identity());
             Files.move(making, rest());
         } catch (IOException | RuntimeException e) {
@@ -458,7 +457,7 @@ final class Archiver {
         isOwner = false; // if the claim fails, it is unknown whether it has taken effect
         destination.claim(() -> !closed);
         Files.deleteIfExists(staged());
-        delete(rest());
+        LocalFiles.deleteRecursively(rest());
         begin(wal, null);
         isOwner = true;
         LOG.warn("claimed the archive; starting a new history with a new base backup");
@@ -524,7 +523,7 @@ final class Archiver {
         Path written = workDir.resolve("part.new");
         LogPart part = LogPart.write(written, wal, known.history(), known.end(), to);
         Files.move(written, staged());
-        DurableFiles.sync(workDir); // a different part for the same offset after a power loss would fork the history
+        LocalFiles.sync(workDir); // a different part for the same offset after a power loss would fork the history
         return put(part.at(ArchiveFile.local(staged()), part.checksum()), known);
     }
 
@@ -571,7 +570,7 @@ final class Archiver {
                 LOG.error("the unarchived part of the replaced WAL is corrupt and is discarded", e);
             }
         }
-        delete(rest());
+        LocalFiles.deleteRecursively(rest());
     }
 
     private synchronized long pinApplied(Wal wal) throws LogTruncatedException {
@@ -627,16 +626,6 @@ final class Archiver {
         String name = Moments.fileName(sequence) + "-" + writer;
         progress(Progress.from(
                 destination.place(), name, position, wal.identity().id()));
-    }
-
-    private static void delete(Path directory) throws IOException {
-        if (Files.exists(directory)) {
-            try (Stream<Path> files = Files.walk(directory)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            }
-        }
     }
 
     /** Asks the thread to stop. The next process sends any remaining WAL. */

@@ -2,6 +2,7 @@ package io.cairn.server.backup;
 
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -27,7 +28,7 @@ final class DataFiles {
             download(file, target);
         }
         verifyBlocks(file, target);
-        DurableFiles.sync(target);
+        LocalFiles.sync(target);
         return file.bytes();
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.server.backup;
 
+import io.cairn.wal.LocalFiles;
 import java.io.Closeable;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -108,10 +109,10 @@ final class DirectoryStorage implements Storage {
             throw IoErrors.writing(target, e);
         }
         Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
-        DurableFiles.sync(directory);
+        LocalFiles.sync(directory);
         if (isNew) {
-            DurableFiles.sync(directory.resolveSibling(""));
-            DurableFiles.sync(root);
+            LocalFiles.sync(directory.resolveSibling(""));
+            LocalFiles.sync(root);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.server.config;
 
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -58,12 +59,7 @@ public final class PrivateFile {
             Files.deleteIfExists(temporary);
             throw e;
         }
-        Path directory = path.toAbsolutePath().getParent();
-        if (directory != null) {
-            try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-                channel.force(true);
-            }
-        }
+        LocalFiles.sync(path.resolveSibling(""));
     }
 
     /** Copies the group and the mode of the old file. If the group cannot be set, the group permissions are removed. */

@@ -7,9 +7,9 @@ import static io.cairn.server.backup.tool.RestoreChecks.restoredKeys;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.cairn.engine.directory.DataDirectory;
 import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.peer.RespClient;
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -142,7 +142,7 @@ final class ArchiveOwnerIT {
     void anEmptiedArchiveStartsAgainOnlyWhenItIsClaimed() throws IOException {
         try (Node node = new Node("data")) {
             node.archive("a");
-            DataDirectory.delete(archive);
+            LocalFiles.deleteRecursively(archive);
             node.assertCannotArchive("does not exist");
         }
         Files.createDirectory(archive);
@@ -161,7 +161,7 @@ final class ArchiveOwnerIT {
             node.archive("a");
             for (String lost : new String[] {"bases", "log"}) {
                 node.archive("before-" + lost);
-                DataDirectory.delete(archive.resolve(lost));
+                LocalFiles.deleteRecursively(archive.resolve(lost));
                 awaitArchived(node.client);
             }
             assertEquals("2", info(node.client, "archive_gaps"));

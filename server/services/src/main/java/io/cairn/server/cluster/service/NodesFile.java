@@ -1,15 +1,14 @@
 package io.cairn.server.cluster.service;
 
 import io.cairn.server.config.ConfigText;
+import io.cairn.wal.LocalFiles;
 import io.cairn.wal.Threads;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
@@ -187,25 +186,9 @@ final class NodesFile implements AutoCloseable {
 
     private void replace(String text) throws IOException {
         Path unfinished = path.resolveSibling(path.getFileName() + ".tmp");
-        try (FileChannel out = FileChannel.open(
-                unfinished,
-                StandardOpenOption.CREATE,
-                StandardOpenOption.TRUNCATE_EXISTING,
-                StandardOpenOption.WRITE)) {
-            ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
-            while (bytes.hasRemaining()) {
-                out.write(bytes);
-            }
-            out.force(true);
-        }
+        LocalFiles.write(unfinished, text.getBytes(StandardCharsets.UTF_8));
         latest.leave();
-        Files.move(unfinished, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        Path directory = path.toAbsolutePath().getParent();
-        if (directory != null) {
-            try (FileChannel entries = FileChannel.open(directory)) {
-                entries.force(true);
-            }
-        }
+        LocalFiles.rename(unfinished, path);
     }
 
     /** Completes pending writes and releases the lock. */
