@@ -275,12 +275,7 @@ final class KeyspaceReplacer {
         try (Staging staging = stage(own, offset)) {
             load.into(staging.sink());
             install(loaded(staging), () -> true, (next, detached) -> {
-                Collector collector = new Collector(detached);
-                load.run(new CommandBatch(detached, true), () -> {
-                    while (collector.runOnce()) {
-                        // Repeat until no garbage is left.
-                    }
-                });
+                load.run(new CommandBatch(detached, true), new Collector(detached)::runToEnd);
                 if (next.keyspace().state().offset() != offset) {
                     next.keyspace().setPosition(offset, -1);
                     next.keepRows(options.databases());

@@ -13,7 +13,6 @@ import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.entry.EntrySink;
-import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Limits;
@@ -95,7 +94,7 @@ class EngineTest {
     }
 
     /** Keys as "db:key" to "value@expiry". */
-    private static final class Contents implements EntrySink {
+    private static final class Contents extends EntrySink.Discarding {
         final Map<String, String> all = new TreeMap<>();
 
         @Override
@@ -107,21 +106,6 @@ class EngineTest {
         public void begin(int db, byte[] key, long expireAtMillis, ValueType type, long count) {
             throw new IllegalStateException();
         }
-
-        @Override
-        public void element(byte[] element) {}
-
-        @Override
-        public void pair(byte[] field, byte[] value) {}
-
-        @Override
-        public void scored(byte[] member, double score) {}
-
-        @Override
-        public void part(StreamPart part) {}
-
-        @Override
-        public void end() {}
     }
 
     private static Map<String, String> contents(Engine engine) throws IOException {

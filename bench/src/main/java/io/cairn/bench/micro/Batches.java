@@ -1,21 +1,12 @@
 package io.cairn.bench.micro;
 
 import io.cairn.bench.process.Scratch;
-import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.rows.RowStore;
-import io.cairn.engine.rows.disk.RocksRowStore;
-import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.wal.FsDirectory;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ThreadLocalRandom;
@@ -50,7 +41,6 @@ import org.openjdk.jmh.annotations.Warmup;
 public class Batches {
     private static final int KEYS = 200_000;
     private static final int COMMANDS = 100;
-    private static final String ID = "a".repeat(40);
     private static final byte[] SET = "SET".getBytes(StandardCharsets.US_ASCII);
 
     /** The storage engine. */
@@ -60,7 +50,6 @@ public class Batches {
     private final byte[][] keys = Sample.keys(KEYS);
     private final byte[] value = Sample.bytes(Sample.VALUE_BYTES);
     private Scratch scratch;
-    private Keyspace keyspace;
     private Wal wal;
     private CommandBatch batch;
 
@@ -69,20 +58,15 @@ public class Batches {
     public void open() throws IOException {
         scratch = Scratch.create();
         WalOptions options = WalOptions.defaults().withRetention(256 << 20, 0);
-        wal = Wal.open(FsDirectory.open(scratch.directory("wal")), options, System::currentTimeMillis, 0, () -> ID);
-        RowStore store = engine.equals("memory")
-                ? new MemoryRowStore()
-                : RocksRowStore.open(scratch.directory("rows"), RocksOptions.defaults());
-        EngineContext context = new EngineContext(Clock.SYSTEM);
-        keyspace = new Keyspace(store, wal, AppliedState.empty(LogIdentity.of(ID), 1, 0, -1));
-        context.keyspace(keyspace);
-        batch = new CommandBatch(context, true);
+        wal = Wal.open(
+                FsDirectory.open(scratch.directory("wal")), options, System::currentTimeMillis, 0, () -> Sample.ID);
+        batch = Sample.openKeyspace(engine, scratch, wal);
     }
 
     /** Closes and deletes the keyspace. */
     @TearDown
     public void close() throws IOException {
-        keyspace.close();
+        batch.context().keyspace().close();
         wal.close();
         scratch.close();
     }

@@ -3,15 +3,8 @@ package io.cairn.bench.micro;
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.bench.process.Scratch;
-import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.rows.RowStore;
-import io.cairn.engine.rows.disk.RocksRowStore;
-import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.types.hash.HashEdit;
 import io.cairn.engine.types.hash.Hashes;
 import io.cairn.engine.types.list.Lists;
@@ -20,8 +13,6 @@ import io.cairn.engine.types.set.Sets;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.engine.types.zset.SortedSetEdit;
 import io.cairn.engine.types.zset.SortedSets;
-import io.cairn.wal.LogIdentity;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -73,7 +64,6 @@ public class Families {
     private final byte[] zset = ascii("zset");
     private byte[][] names = new byte[0][];
     private Scratch scratch;
-    private Keyspace keyspace;
     private CommandBatch batch;
 
     /** The operation that a batch repeats. */
@@ -85,13 +75,7 @@ public class Families {
     @Setup
     public void open() throws IOException {
         scratch = Scratch.create();
-        RowStore store = engine.equals("memory")
-                ? new MemoryRowStore()
-                : RocksRowStore.open(scratch.directory("rows"), RocksOptions.defaults());
-        EngineContext context = new EngineContext(Clock.SYSTEM);
-        keyspace = new Keyspace(store, null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 1, 0, -1));
-        context.keyspace(keyspace);
-        batch = new CommandBatch(context, true);
+        batch = Sample.openKeyspace(engine, scratch, null);
         names = Sample.keys(elements);
         for (int from = 0; from < elements; from += COMMANDS) {
             int first = from;
@@ -108,7 +92,7 @@ public class Families {
     /** Closes and deletes the keyspace. */
     @TearDown
     public void close() throws IOException {
-        keyspace.close();
+        batch.context().keyspace().close();
         scratch.close();
     }
 

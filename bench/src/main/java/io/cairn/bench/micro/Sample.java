@@ -1,13 +1,38 @@
 package io.cairn.bench.micro;
 
+import io.cairn.bench.process.Scratch;
+import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.disk.RocksRowStore;
+import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.wal.LogIdentity;
+import io.cairn.wal.Wal;
+import io.cairn.wal.time.Clock;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
+import org.jspecify.annotations.Nullable;
 
-/** Keys and values like those of redis-benchmark. */
+/** An empty keyspace, and keys and values like those of redis-benchmark. */
 final class Sample {
     static final int VALUE_BYTES = 100;
+    static final String ID = "a".repeat(40);
 
     private Sample() {}
+
+    /** Opens an empty keyspace with the named storage engine, and returns a batch for it. */
+    static CommandBatch openKeyspace(String engine, Scratch scratch, @Nullable Wal wal) throws IOException {
+        RowStore store = engine.equals("memory")
+                ? new MemoryRowStore()
+                : RocksRowStore.open(scratch.directory("rows"), RocksOptions.defaults());
+        EngineContext context = new EngineContext(Clock.SYSTEM);
+        context.keyspace(new Keyspace(store, wal, AppliedState.empty(LogIdentity.of(ID), 1, 0, -1)));
+        return new CommandBatch(context, true);
+    }
 
     static byte[] key(int number) {
         String digits = Integer.toString(number);

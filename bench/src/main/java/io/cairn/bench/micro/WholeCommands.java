@@ -1,14 +1,7 @@
 package io.cairn.bench.micro;
 
 import io.cairn.bench.process.Scratch;
-import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.rows.RowStore;
-import io.cairn.engine.rows.disk.RocksRowStore;
-import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.geo.GeoCommands;
@@ -16,7 +9,6 @@ import io.cairn.server.command.streams.StreamCommands;
 import io.cairn.server.command.strings.BitmapCommands;
 import io.cairn.server.execution.StreamExecutor;
 import io.cairn.server.stats.Counters;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -70,7 +62,6 @@ public class WholeCommands {
 
     private final String value = "x".repeat(Sample.VALUE_BYTES);
     private Scratch scratch;
-    private Keyspace keyspace;
     private CommandBatch batch;
     private StreamExecutor executor;
     private long nextId = 1;
@@ -84,13 +75,7 @@ public class WholeCommands {
     @Setup
     public void open() throws IOException {
         scratch = Scratch.create();
-        RowStore store = engine.equals("memory")
-                ? new MemoryRowStore()
-                : RocksRowStore.open(scratch.directory("rows"), RocksOptions.defaults());
-        EngineContext context = new EngineContext(Clock.SYSTEM);
-        keyspace = new Keyspace(store, null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 1, 0, -1));
-        context.keyspace(keyspace);
-        batch = new CommandBatch(context, true);
+        batch = Sample.openKeyspace(engine, scratch, null);
         batch.mode().streaming(true);
         List<Command> commands = new ArrayList<>(StreamCommands.commands());
         commands.addAll(GeoCommands.commands());
@@ -108,7 +93,7 @@ public class WholeCommands {
     /** Closes and deletes the keyspace. */
     @TearDown
     public void close() throws IOException {
-        keyspace.close();
+        batch.context().keyspace().close();
         scratch.close();
     }
 

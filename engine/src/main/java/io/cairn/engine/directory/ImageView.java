@@ -1,9 +1,10 @@
 package io.cairn.engine.directory;
 
+import static io.cairn.engine.types.element.CheckedRows.require;
+
 import io.cairn.engine.keyspace.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -102,12 +103,6 @@ public final class ImageView implements RowView {
         index = positions.build().toArray();
     }
 
-    private static void require(boolean holds, String problem) {
-        if (!holds) {
-            throw new CorruptStoreException(problem);
-        }
-    }
-
     /** Reads until the buffer is full or the file ends, and flips the buffer. */
     private ByteBuffer read(ByteBuffer into, long position) {
         try {
@@ -127,11 +122,6 @@ public final class ImageView implements RowView {
             cursor.seekToFirst();
             return cursor.valid() ? cursor.value() : null;
         }
-    }
-
-    @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
-        return get(Family.META, MetaKey.of(namespace, key), mode);
     }
 
     @Override

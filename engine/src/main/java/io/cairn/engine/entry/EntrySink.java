@@ -3,6 +3,7 @@ package io.cairn.engine.entry;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.BitSet;
 
 /**
@@ -96,4 +97,34 @@ public interface EntrySink {
 
     /** Ends the key that {@code begin} started. */
     void end() throws IOException;
+
+    /** Reads every value completely and keeps nothing. Subclasses override the calls that they need. */
+    class Discarding implements EntrySink {
+        @Override
+        public void string(int db, byte[] key, long expireAtMillis, byte[] value) {}
+
+        @Override
+        public void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value)
+                throws IOException {
+            value.transferTo(OutputStream.nullOutputStream());
+        }
+
+        @Override
+        public void begin(int db, byte[] key, long expireAtMillis, ValueType type, long count) {}
+
+        @Override
+        public void element(byte[] element) {}
+
+        @Override
+        public void pair(byte[] field, byte[] value) {}
+
+        @Override
+        public void scored(byte[] member, double score) {}
+
+        @Override
+        public void part(StreamPart part) {}
+
+        @Override
+        public void end() {}
+    }
 }

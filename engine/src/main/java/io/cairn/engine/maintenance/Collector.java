@@ -86,6 +86,13 @@ public final class Collector {
         return marksFound;
     }
 
+    /** Collects all garbage. */
+    public void runToEnd() {
+        while (runOnce()) {
+            // Repeat until no garbage is left.
+        }
+    }
+
     /** Collects some garbage; returns whether there may be more. */
     public boolean runOnce() {
         Keyspace keyspace = context.keyspace();

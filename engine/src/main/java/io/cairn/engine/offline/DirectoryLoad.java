@@ -280,12 +280,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         state = keyspace.state();
         store = keyspace.store();
         context.keyspace(keyspace);
-        Collector collector = new Collector(context);
-        readInput(() -> load.run(new CommandBatch(context, true), () -> {
-            while (collector.runOnce()) {
-                // Repeat until no garbage is left.
-            }
-        }));
+        readInput(() -> load.run(new CommandBatch(context, true), new Collector(context)::runToEnd));
         keyspace.setPosition(Math.max(1, position()), -1); // offset 0 always denotes the empty keyspace
     }
 

@@ -218,10 +218,7 @@ public final class DirectoryRestore implements Closeable {
 
     /** Frees the rows that commands have deleted. Call it periodically. */
     public void collect() {
-        Collector collector = new Collector(context);
-        while (collector.runOnce()) {
-            // Repeat until no garbage is left.
-        }
+        new Collector(context).runToEnd();
     }
 
     /** Makes the commands executed so far durable. */

@@ -105,12 +105,12 @@ public final class GapCursor implements RowCursor {
 
     @Override
     public void seekForPrev(byte[] target) {
-        move(Gaps.min(Gaps.successor(target), to), false, false);
+        move(Gaps.min(RowCursor.successor(target), to), false, false);
     }
 
     @Override
     public void next() {
-        move(Gaps.successor(key()), true, true);
+        move(RowCursor.successor(key()), true, true);
     }
 
     @Override
@@ -156,11 +156,11 @@ public final class GapCursor implements RowCursor {
                     newerRow = newer.find(found);
                     canStep = true;
                     if (newerRow == RowChanges.DELETED) {
-                        position = forward ? Gaps.successor(found) : found;
+                        position = forward ? RowCursor.successor(found) : found;
                         skipped++;
                         gaps.countSkippedRow();
                     } else {
-                        position = forward ? found : Gaps.successor(found);
+                        position = forward ? found : RowCursor.successor(found);
                         key = found;
                     }
                 }
@@ -220,7 +220,7 @@ public final class GapCursor implements RowCursor {
                     return rows.valid() ? rows.key() : high;
                 }
                 rows.seekToLast();
-                return rows.valid() ? Gaps.successor(rows.key()) : low;
+                return rows.valid() ? RowCursor.successor(rows.key()) : low;
             }
         });
         if (!isBefore(position, end)) {

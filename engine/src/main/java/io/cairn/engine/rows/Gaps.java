@@ -62,11 +62,6 @@ public final class Gaps {
                 : Arrays.compareUnsigned(left, right);
     }
 
-    /** The smallest key that is greater than {@code key}. */
-    static byte[] successor(byte[] key) {
-        return Arrays.copyOf(key, key.length + 1);
-    }
-
     /** The first gap that a cursor meets when it moves from a position. It may contain the position. */
     @Nullable
     Gap nearest(byte[] position, boolean forward) {
@@ -213,7 +208,7 @@ public final class Gaps {
         while (rows.valid() && rows.valueBytes() < 0) {
             rows.prev();
         }
-        return rows.valid() ? successor(rows.key()) : new byte[0];
+        return rows.valid() ? RowCursor.successor(rows.key()) : new byte[0];
     }
 
     /** Moves a cursor to the last row before a position. */

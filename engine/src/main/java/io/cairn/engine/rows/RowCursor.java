@@ -95,4 +95,9 @@ public interface RowCursor extends AutoCloseable {
 
     @Override
     void close();
+
+    /** Returns the smallest key that is greater than {@code key}. */
+    static byte[] successor(byte[] key) {
+        return Arrays.copyOf(key, key.length + 1);
+    }
 }

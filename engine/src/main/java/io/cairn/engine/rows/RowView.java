@@ -21,7 +21,9 @@ public interface RowView extends AutoCloseable {
      *
      * @param hash {@link io.cairn.engine.keyspace.KeyHash} of namespace and key
      */
-    byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode);
+    default byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
+        return get(Family.META, MetaKey.of(namespace, key), mode);
+    }
 
     /**
      * Opens a cursor from {@code from} (inclusive) to {@code to} (exclusive; null for no upper bound).

@@ -188,7 +188,7 @@ public final class Salvage implements InitialData {
                     ? SplitRow.join(stored, rows.get(Family.VALUES, metaKey, ReadOptions.DISK))
                     : stored;
             if (MetaRow.inRows(row)) {
-                StoredValues.drain(db, key, row, rows, new DiscardingSink());
+                StoredValues.drain(db, key, row, rows, new EntrySink.Discarding());
             }
         } catch (CorruptStoreException e) {
             lost.add(db, key);

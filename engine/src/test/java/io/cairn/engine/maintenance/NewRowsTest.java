@@ -128,9 +128,7 @@ class NewRowsTest {
         }
         running.commit();
         check(running);
-        while (running.collector.runOnce()) {
-            // some garbage after another
-        }
+        running.collector.runToEnd();
         checkNothingElse(running);
         running.end();
         try (Stream<Path> files = Files.list(current)) {
@@ -148,9 +146,7 @@ class NewRowsTest {
             storeSet(running, new Random(i));
         }
         running.commit();
-        while (running.collector.runOnce()) {
-            // some garbage after another
-        }
+        running.collector.runToEnd();
         checkNothingElse(running);
         running.end();
     }
@@ -192,9 +188,7 @@ class NewRowsTest {
 
         running = new Running(left);
         assertTrue(fileBytes(running) > 10 << 20);
-        while (running.collector.runOnce()) {
-            // some garbage after another
-        }
+        running.collector.runToEnd();
         assertTrue(fileBytes(running) < 1 << 20, () -> "files are left");
         storeSet(running, random);
         running.commit();

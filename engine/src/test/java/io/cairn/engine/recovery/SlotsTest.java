@@ -195,9 +195,7 @@ class SlotsTest {
         try (Engine engine = open(memory, true)) {
             assertEquals(2, keys(engine).size());
             Collector collector = new Collector(engine.context());
-            while (collector.runOnce()) {
-                // some garbage after another
-            }
+            collector.runToEnd();
             assertTrue(keys(engine).contains("{a}2"));
             batch.begin(1_000_000);
             assertNull(batch.read(0, bytes("{a}1")));
@@ -313,9 +311,7 @@ class SlotsTest {
             assertEquals(5001, keys(engine).size());
             assertEquals(5000, engine.keyspace().state().expires(0));
             Collector collector = new Collector(engine.context());
-            while (collector.runOnce()) {
-                // some garbage after another
-            }
+            collector.runToEnd();
             batch.begin(1_000_000);
             assertTrue(Sets.contains(batch, assertNotNullRow(batch.read(0, large)), bytes("member:1999")));
             batch.abandon();

@@ -4,8 +4,10 @@ import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.quorum.Greeting;
 import io.cairn.snapshot.rdb.RdbDialect;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,32 +17,24 @@ import org.jspecify.annotations.Nullable;
  *
  * @param listeningPort its port, or 0 if not announced
  * @param ip its announced address, or null
- * @param eof whether it accepts snapshots of unknown length (capa eof)
- * @param psync2 whether it accepts a new id with +CONTINUE (capa psync2)
  * @param rdbOnly whether it wants only the snapshot, without the stream
  * @param contents what the snapshot should contain
  * @param dialect the RDB features that it can load, inferred from capa {@link Capabilities#NACKED_ENTRIES}, capa {@link Capabilities#FIELD_EXPIRY}, capa
  *     rdb-channel-repl (Redis 8.0 and later), or its version, which only Valkey announces
- * @param formerIds whether it wants to receive former ids (capa {@link Capabilities#FORMER_IDS})
+ * @param capabilities those of its capabilities that are simple flags
  * @param ids further replication ids under which its position is valid, besides the one in PSYNC (capa
  *     {@link Capabilities#ID})
- * @param backupFollower whether it announced capa {@link Capabilities#BACKUP_FOLLOWER}
- * @param readProbes whether it announced capa {@link Capabilities#READ_PROBES}
  * @param greeting its greeting in the failover protocol (capa {@link Capabilities#QUORUM}), or null
  * @param chunks what follows the name of capa {@link Capabilities#SNAPSHOT_CHUNKS}, or null if it was not announced
  */
 public record ReplicaHello(
         int listeningPort,
         @Nullable String ip,
-        boolean eof,
-        boolean psync2,
         boolean rdbOnly,
         Contents contents,
         RdbDialect dialect,
-        boolean formerIds,
+        Set<String> capabilities,
         List<String> ids,
-        boolean backupFollower,
-        boolean readProbes,
         @Nullable Greeting greeting,
         @Nullable String chunks) {
     /** What a snapshot contains (rdb-filter-only). */
@@ -50,18 +44,47 @@ public record ReplicaHello(
         NOTHING
     }
 
-    /** The defaults for a replica that announced nothing. */
-    public static final ReplicaHello NONE = new ReplicaHello(
-            0, null, false, false, false, Contents.ALL, RdbDialect.COMMON, false, List.of(), false, false, null, null);
+    private static final Set<String> FLAGS =
+            Set.of("eof", "psync2", Capabilities.FORMER_IDS, Capabilities.BACKUP_FOLLOWER, Capabilities.READ_PROBES);
 
-    /** Makes a defensive copy of the ids. */
+    /** The defaults for a replica that announced nothing. */
+    public static final ReplicaHello NONE =
+            new ReplicaHello(0, null, false, Contents.ALL, RdbDialect.COMMON, Set.of(), List.of(), null, null);
+
+    /** Makes defensive copies. */
     public ReplicaHello {
+        capabilities = Set.copyOf(capabilities);
         ids = List.copyOf(ids);
+    }
+
+    /** Whether it accepts snapshots of unknown length. */
+    public boolean eof() {
+        return capabilities.contains("eof");
+    }
+
+    /** Whether it accepts a new id with +CONTINUE. */
+    public boolean psync2() {
+        return capabilities.contains("psync2");
+    }
+
+    /** Whether it wants to receive former ids. */
+    public boolean formerIds() {
+        return capabilities.contains(Capabilities.FORMER_IDS);
+    }
+
+    /** Whether it announced {@link Capabilities#BACKUP_FOLLOWER}. */
+    public boolean backupFollower() {
+        return capabilities.contains(Capabilities.BACKUP_FOLLOWER);
+    }
+
+    /** Whether it announced {@link Capabilities#READ_PROBES}. */
+    public boolean readProbes() {
+        return capabilities.contains(Capabilities.READ_PROBES);
     }
 
     /** Whether FAILOVER can make it the primary, which takes a port to connect to. */
     public boolean canTakeOver() {
-        return listeningPort > 0 && !rdbOnly && !backupFollower;
+        return listeningPort > 0 && !rdbOnly && !backupFollower();
     }
 
     /** Whether it can load a snapshot in chunks, whose dialect is too new for earlier releases of Cairn. */
@@ -76,56 +99,18 @@ public record ReplicaHello(
 
     /** Returns a copy with the given greeting. */
     public ReplicaHello withGreeting(Greeting sent) {
-        return new ReplicaHello(
-                listeningPort,
-                ip,
-                eof,
-                psync2,
-                rdbOnly,
-                contents,
-                dialect,
-                formerIds,
-                ids,
-                backupFollower,
-                readProbes,
-                sent,
-                chunks);
+        return new ReplicaHello(listeningPort, ip, rdbOnly, contents, dialect, capabilities, ids, sent, chunks);
     }
 
     /** Returns a copy with the given port. */
     public ReplicaHello withPort(int port) {
-        return new ReplicaHello(
-                port,
-                ip,
-                eof,
-                psync2,
-                rdbOnly,
-                contents,
-                dialect,
-                formerIds,
-                ids,
-                backupFollower,
-                readProbes,
-                greeting,
-                chunks);
+        return new ReplicaHello(port, ip, rdbOnly, contents, dialect, capabilities, ids, greeting, chunks);
     }
 
     /** Returns a copy with the given address. */
     public ReplicaHello withIp(@Nullable String address) {
         return new ReplicaHello(
-                listeningPort,
-                address,
-                eof,
-                psync2,
-                rdbOnly,
-                contents,
-                dialect,
-                formerIds,
-                ids,
-                backupFollower,
-                readProbes,
-                greeting,
-                chunks);
+                listeningPort, address, rdbOnly, contents, dialect, capabilities, ids, greeting, chunks);
     }
 
     /** Returns a copy with an additional capability. Unknown capabilities are ignored. */
@@ -133,6 +118,10 @@ public record ReplicaHello(
         String known = name.toLowerCase(Locale.ROOT);
         boolean isChunks =
                 known.equals(Capabilities.SNAPSHOT_CHUNKS) || known.startsWith(Capabilities.SNAPSHOT_CHUNKS + ":");
+        Set<String> announced = new HashSet<>(capabilities);
+        if (FLAGS.contains(known)) {
+            announced.add(known);
+        }
         List<String> all = new ArrayList<>(ids);
         if (known.startsWith(Capabilities.ID) && all.size() < Capabilities.MAX_IDS) {
             all.add(known.substring(Capabilities.ID.length()));
@@ -140,15 +129,11 @@ public record ReplicaHello(
         return new ReplicaHello(
                 listeningPort,
                 ip,
-                eof || known.equals("eof"),
-                psync2 || known.equals("psync2"),
                 rdbOnly,
                 contents,
                 atLeast(dialectOf(known)),
-                formerIds || known.equals(Capabilities.FORMER_IDS),
+                announced,
                 all,
-                backupFollower || known.equals(Capabilities.BACKUP_FOLLOWER),
-                readProbes || known.equals(Capabilities.READ_PROBES),
                 greeting,
                 isChunks ? known.substring(Capabilities.SNAPSHOT_CHUNKS.length()) : chunks);
     }
@@ -157,19 +142,7 @@ public record ReplicaHello(
     public ReplicaHello withVersion(String version) {
         RdbDialect known = version.matches("(9|[1-9][0-9]+)\\..*") ? RdbDialect.VALKEY_9 : RdbDialect.COMMON;
         return new ReplicaHello(
-                listeningPort,
-                ip,
-                eof,
-                psync2,
-                rdbOnly,
-                contents,
-                atLeast(known),
-                formerIds,
-                ids,
-                backupFollower,
-                readProbes,
-                greeting,
-                chunks);
+                listeningPort, ip, rdbOnly, contents, atLeast(known), capabilities, ids, greeting, chunks);
     }
 
     private static RdbDialect dialectOf(String capability) {
@@ -187,20 +160,7 @@ public record ReplicaHello(
 
     /** Returns a copy with the given rdb-only flag. */
     public ReplicaHello withRdbOnly(boolean only) {
-        return new ReplicaHello(
-                listeningPort,
-                ip,
-                eof,
-                psync2,
-                only,
-                contents,
-                dialect,
-                formerIds,
-                ids,
-                backupFollower,
-                readProbes,
-                greeting,
-                chunks);
+        return new ReplicaHello(listeningPort, ip, only, contents, dialect, capabilities, ids, greeting, chunks);
     }
 
     /**
@@ -210,37 +170,11 @@ public record ReplicaHello(
     public ReplicaHello orFile(RdbDialect ofFiles) {
         return !rdbOnly || dialect != RdbDialect.COMMON
                 ? this
-                : new ReplicaHello(
-                        listeningPort,
-                        ip,
-                        eof,
-                        psync2,
-                        true,
-                        contents,
-                        ofFiles,
-                        formerIds,
-                        ids,
-                        backupFollower,
-                        readProbes,
-                        greeting,
-                        chunks);
+                : new ReplicaHello(listeningPort, ip, true, contents, ofFiles, capabilities, ids, greeting, chunks);
     }
 
     /** Returns a copy with the given snapshot contents. */
     public ReplicaHello withContents(Contents only) {
-        return new ReplicaHello(
-                listeningPort,
-                ip,
-                eof,
-                psync2,
-                rdbOnly,
-                only,
-                dialect,
-                formerIds,
-                ids,
-                backupFollower,
-                readProbes,
-                greeting,
-                chunks);
+        return new ReplicaHello(listeningPort, ip, rdbOnly, only, dialect, capabilities, ids, greeting, chunks);
     }
 }

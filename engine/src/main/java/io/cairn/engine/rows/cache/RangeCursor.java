@@ -83,7 +83,7 @@ public final class RangeCursor implements RowCursor {
     @Override
     public void seekForPrev(byte[] key) {
         added = 0;
-        backward(Arrays.compareUnsigned(key, to) >= 0 ? to : successor(key));
+        backward(Arrays.compareUnsigned(key, to) >= 0 ? to : RowCursor.successor(key));
     }
 
     @Override
@@ -232,7 +232,7 @@ public final class RangeCursor implements RowCursor {
                 cursor.next();
             } catch (WouldBlockException e) {
                 hintReadAhead(next, to, ahead, true);
-                stop = successor(next);
+                stop = RowCursor.successor(next);
                 break;
             }
         }
@@ -259,7 +259,7 @@ public final class RangeCursor implements RowCursor {
                 break;
             }
             if (read.size() == maxRows || !addIfSmall(cursor, next, read)) {
-                start = successor(next);
+                start = RowCursor.successor(next);
                 break;
             }
             try {
@@ -325,11 +325,6 @@ public final class RangeCursor implements RowCursor {
         if (cursor.valid() && Arrays.equals(cursor.key(), key)) {
             cursor.prev();
         }
-    }
-
-    /** The smallest key that is greater than {@code key}. */
-    private static byte[] successor(byte[] key) {
-        return Arrays.copyOf(key, key.length + 1);
     }
 
     // ---- current row

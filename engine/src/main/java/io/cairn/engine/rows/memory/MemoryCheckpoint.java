@@ -1,7 +1,6 @@
 package io.cairn.engine.rows.memory;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
@@ -103,11 +102,6 @@ final class MemoryCheckpoint implements RowView {
             return row;
         }
         return savedRow == RowChanges.DELETED ? null : savedRow;
-    }
-
-    @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
-        return get(Family.META, MetaKey.of(namespace, key), mode);
     }
 
     @Override

@@ -64,7 +64,7 @@ final class MemoryCursor implements RowCursor {
     @Override
     public void seekForPrev(byte[] at) {
         byte[] end = to;
-        start(false, from, end != null && Arrays.compareUnsigned(at, end) >= 0 ? end : successor(at));
+        start(false, from, end != null && Arrays.compareUnsigned(at, end) >= 0 ? end : RowCursor.successor(at));
     }
 
     @Override
@@ -78,7 +78,7 @@ final class MemoryCursor implements RowCursor {
         if (upwards) {
             step();
         } else {
-            start(true, successor(at), to);
+            start(true, RowCursor.successor(at), to);
         }
     }
 
@@ -113,10 +113,6 @@ final class MemoryCursor implements RowCursor {
     @Override
     public void close() {
         enter(null);
-    }
-
-    private static byte[] successor(byte[] key) {
-        return Arrays.copyOf(key, key.length + 1);
     }
 
     /** Moves to the first row of a range, or to its last one if not {@code up}. */

@@ -2,7 +2,6 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -116,11 +115,6 @@ public final class InspectedStore implements RowView {
     @Override
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
         return database.getComplete(family, key, mode);
-    }
-
-    @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
-        return get(Family.META, MetaKey.of(namespace, key), mode);
     }
 
     @Override

@@ -3,7 +3,6 @@ package io.cairn.engine.rows.rocks;
 import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.JoinedCursor;
-import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -64,11 +63,6 @@ public final class RocksCheckpoint implements RowView {
     @Override
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
         return database.getComplete(family, key, mode);
-    }
-
-    @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
-        return get(Family.META, MetaKey.of(namespace, key), mode);
     }
 
     @Override

@@ -151,6 +151,17 @@ public sealed interface Reply {
         return new Array(items);
     }
 
+    /** Appends a name and its value to the items of a map. */
+    static void addField(List<Reply> fields, String name, Reply value) {
+        fields.add(bulk(name));
+        fields.add(value);
+    }
+
+    /** Appends a name and its integer value to the items of a map. */
+    static void addField(List<Reply> fields, String name, long value) {
+        addField(fields, name, integer(value));
+    }
+
     /** A double. */
     static Reply real(double value) {
         return new Real(value);

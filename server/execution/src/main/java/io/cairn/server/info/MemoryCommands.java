@@ -1,5 +1,7 @@
 package io.cairn.server.info;
 
+import static io.cairn.server.command.Reply.addField;
+
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
@@ -97,45 +99,40 @@ public final class MemoryCommands {
         long resident = metrics.number("allocator_resident");
         long count = keys.getAsLong();
         List<Reply> pairs = new ArrayList<>();
-        add(pairs, "peak.allocated", peak);
-        add(pairs, "total.allocated", used);
-        add(pairs, "startup.allocated", metrics.number("used_memory_startup"));
-        add(pairs, "replication.backlog", 0);
-        add(pairs, "replica.fullsync.buffer", 0);
-        add(pairs, "clients.slaves", 0);
-        add(pairs, "clients.normal", metrics.number("mem_clients_normal"));
-        add(pairs, "cluster.links", metrics.number("mem_cluster_links"));
-        add(pairs, "aof.buffer", 0);
-        add(pairs, "lua.caches", metrics.number("used_memory_scripts_eval"));
-        add(pairs, "functions.caches", metrics.number("used_memory_functions"));
-        add(pairs, "script.VMs", metrics.number("used_memory_vm_total"));
-        add(pairs, "overhead.db.hashtable.lut", 0);
-        add(pairs, "overhead.db.hashtable.rehashing", 0);
-        add(pairs, "overhead.total", used - data);
-        add(pairs, "db.dict.rehashing.count", 0);
-        add(pairs, "keys.count", count);
-        add(pairs, "keys.bytes-per-key", count == 0 ? 0 : data / count);
-        add(pairs, "dataset.bytes", data);
+        addField(pairs, "peak.allocated", peak);
+        addField(pairs, "total.allocated", used);
+        addField(pairs, "startup.allocated", metrics.number("used_memory_startup"));
+        addField(pairs, "replication.backlog", 0);
+        addField(pairs, "replica.fullsync.buffer", 0);
+        addField(pairs, "clients.slaves", 0);
+        addField(pairs, "clients.normal", metrics.number("mem_clients_normal"));
+        addField(pairs, "cluster.links", metrics.number("mem_cluster_links"));
+        addField(pairs, "aof.buffer", 0);
+        addField(pairs, "lua.caches", metrics.number("used_memory_scripts_eval"));
+        addField(pairs, "functions.caches", metrics.number("used_memory_functions"));
+        addField(pairs, "script.VMs", metrics.number("used_memory_vm_total"));
+        addField(pairs, "overhead.db.hashtable.lut", 0);
+        addField(pairs, "overhead.db.hashtable.rehashing", 0);
+        addField(pairs, "overhead.total", used - data);
+        addField(pairs, "db.dict.rehashing.count", 0);
+        addField(pairs, "keys.count", count);
+        addField(pairs, "keys.bytes-per-key", count == 0 ? 0 : data / count);
+        addField(pairs, "dataset.bytes", data);
         addRatio(pairs, "dataset.percentage", 100 * data, used);
         addRatio(pairs, "peak.percentage", 100 * used, peak);
-        add(pairs, "allocator.allocated", allocated);
-        add(pairs, "allocator.active", resident);
-        add(pairs, "allocator.resident", resident);
-        add(pairs, "allocator.muzzy", 0);
+        addField(pairs, "allocator.allocated", allocated);
+        addField(pairs, "allocator.active", resident);
+        addField(pairs, "allocator.resident", resident);
+        addField(pairs, "allocator.muzzy", 0);
         addRatio(pairs, "allocator-fragmentation.ratio", resident, allocated);
-        add(pairs, "allocator-fragmentation.bytes", resident - allocated);
+        addField(pairs, "allocator-fragmentation.bytes", resident - allocated);
         addRatio(pairs, "allocator-rss.ratio", resident, resident);
-        add(pairs, "allocator-rss.bytes", 0);
+        addField(pairs, "allocator-rss.bytes", 0);
         addRatio(pairs, "rss-overhead.ratio", used, resident);
-        add(pairs, "rss-overhead.bytes", used - resident);
+        addField(pairs, "rss-overhead.bytes", used - resident);
         addRatio(pairs, "fragmentation", used, used);
-        add(pairs, "fragmentation.bytes", 0);
+        addField(pairs, "fragmentation.bytes", 0);
         return new Reply.Pairs(pairs);
-    }
-
-    private static void add(List<Reply> pairs, String name, long value) {
-        pairs.add(Reply.bulk(name));
-        pairs.add(Reply.integer(value));
     }
 
     private static void addRatio(List<Reply> pairs, String name, long part, long whole) {

@@ -203,14 +203,7 @@ public final class Lua extends Operations {
         if (!(handler instanceof LuaFunction)) {
             throw wrongType(function, "call", null);
         }
-        return invoke(handler, with(function, args));
-    }
-
-    private static @Nullable Object[] with(@Nullable Object first, @Nullable Object[] rest) {
-        Object[] all = new Object[rest.length + 1];
-        all[0] = first;
-        System.arraycopy(rest, 0, all, 1, rest.length);
-        return all;
+        return invoke(handler, StandardFunctions.with(function, args));
     }
 
     private static @Nullable Object[] all(@Nullable Object result) {
@@ -310,7 +303,7 @@ public final class Lua extends Operations {
                 Object name = nameAt(caller);
                 throw wrongType(function, "call", name == Compiler.ITERATOR ? null : name);
             }
-            args = with(function, args);
+            args = StandardFunctions.with(function, args);
             function = handler;
         }
         if (function instanceof Closure closure) {

@@ -236,7 +236,7 @@ public final class StandardFunctions {
         }
     }
 
-    static @Nullable Object[] with(Object first, @Nullable Object[] rest) {
+    static @Nullable Object[] with(@Nullable Object first, @Nullable Object[] rest) {
         Object[] all = new Object[rest.length + 1];
         all[0] = first;
         System.arraycopy(rest, 0, all, 1, rest.length);

@@ -2,6 +2,7 @@ package io.cairn.server.command.streams;
 
 import static io.cairn.server.command.KeySpec.Access.ACCESS;
 import static io.cairn.server.command.KeySpec.Access.RO;
+import static io.cairn.server.command.Reply.addField;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
@@ -69,31 +70,31 @@ final class InfoCommands {
         long count = call.count() > 3 ? fullCount(call) : -1;
         StreamPart.State state = stream.state();
         List<Reply> fields = new ArrayList<>();
-        add(fields, "length", Reply.integer(state.length()));
-        add(fields, "radix-tree-keys", Reply.integer(state.length()));
-        add(fields, "radix-tree-nodes", Reply.integer(state.length() + 1));
-        add(fields, "last-generated-id", StreamCalls.id(state.lastId()));
-        add(fields, "max-deleted-entry-id", StreamCalls.id(state.maxDeletedId()));
-        add(fields, "entries-added", Reply.integer(state.entriesAdded()));
-        add(fields, "recorded-first-entry-id", StreamCalls.id(state.firstId()));
+        addField(fields, "length", Reply.integer(state.length()));
+        addField(fields, "radix-tree-keys", Reply.integer(state.length()));
+        addField(fields, "radix-tree-nodes", Reply.integer(state.length() + 1));
+        addField(fields, "last-generated-id", StreamCalls.id(state.lastId()));
+        addField(fields, "max-deleted-entry-id", StreamCalls.id(state.maxDeletedId()));
+        addField(fields, "entries-added", Reply.integer(state.entriesAdded()));
+        addField(fields, "recorded-first-entry-id", StreamCalls.id(state.firstId()));
         StreamProducers.Tracked tracked =
                 new StreamProducers(stream, call.batch().nowMillis()).tracked();
-        add(fields, "idmp-duration", Reply.integer(stream.producers().durationSeconds()));
-        add(fields, "idmp-maxsize", Reply.integer(stream.producers().max()));
-        add(fields, "pids-tracked", Reply.integer(tracked.producers()));
-        add(fields, "iids-tracked", Reply.integer(tracked.messages()));
-        add(fields, "iids-added", Reply.integer(stream.producers().added()));
-        add(fields, "iids-duplicates", Reply.integer(stream.producers().duplicates()));
+        addField(fields, "idmp-duration", Reply.integer(stream.producers().durationSeconds()));
+        addField(fields, "idmp-maxsize", Reply.integer(stream.producers().max()));
+        addField(fields, "pids-tracked", Reply.integer(tracked.producers()));
+        addField(fields, "iids-tracked", Reply.integer(tracked.messages()));
+        addField(fields, "iids-added", Reply.integer(stream.producers().added()));
+        addField(fields, "iids-duplicates", Reply.integer(stream.producers().duplicates()));
         if (count < 0) {
-            add(fields, "groups", Reply.integer(state.groups()));
-            add(fields, "first-entry", edge(call, stream, false));
-            add(fields, "last-entry", edge(call, stream, true));
+            addField(fields, "groups", Reply.integer(state.groups()));
+            addField(fields, "first-entry", edge(call, stream, false));
+            addField(fields, "last-entry", edge(call, stream, true));
         } else {
             List<Reply> entries = StreamCalls.entries(call, stream, StreamId.ZERO, StreamId.LAST, false, count);
-            add(fields, "entries", Reply.array(entries));
+            addField(fields, "entries", Reply.array(entries));
             List<Reply> groups = new ArrayList<>();
             stream.groups().forEach(group -> groups.add(full(state, group, count)));
-            add(fields, "groups", Reply.array(groups));
+            addField(fields, "groups", Reply.array(groups));
         }
         return new Reply.Pairs(fields);
     }
@@ -114,16 +115,16 @@ final class InfoCommands {
 
     private static Reply full(StreamPart.State state, StreamGroup group, long count) {
         List<Reply> fields = new ArrayList<>();
-        add(fields, "name", Reply.bulk(group.name()));
-        add(fields, "last-delivered-id", StreamCalls.id(group.lastId()));
-        add(fields, "entries-read", orNull(group.entriesRead()));
-        add(fields, "lag", lag(state, group));
-        add(fields, "pel-count", Reply.integer(group.pending()));
+        addField(fields, "name", Reply.bulk(group.name()));
+        addField(fields, "last-delivered-id", StreamCalls.id(group.lastId()));
+        addField(fields, "entries-read", orNull(group.entriesRead()));
+        addField(fields, "lag", lag(state, group));
+        addField(fields, "pel-count", Reply.integer(group.pending()));
         List<StreamConsumer> all = group.consumers();
         long nacked = group.pending()
                 - all.stream().mapToLong(StreamConsumer::pending).sum();
         if (nacked > 0) { // clients written for Redis 8.6 may reject a field that they do not know
-            add(fields, "nacked-count", Reply.integer(nacked));
+            addField(fields, "nacked-count", Reply.integer(nacked));
         }
         List<Reply> pending = new ArrayList<>();
         group.visitPending(StreamId.ZERO, StreamId.LAST, entry -> {
@@ -134,19 +135,19 @@ final class InfoCommands {
                     Reply.integer(entry.deliveries()))));
             return count == 0 || pending.size() < count;
         });
-        add(fields, "pending", Reply.array(pending));
+        addField(fields, "pending", Reply.array(pending));
         List<Reply> consumers = new ArrayList<>();
         all.forEach(consumer -> consumers.add(full(group, consumer, count)));
-        add(fields, "consumers", Reply.array(consumers));
+        addField(fields, "consumers", Reply.array(consumers));
         return new Reply.Pairs(fields);
     }
 
     private static Reply full(StreamGroup group, StreamConsumer consumer, long count) {
         List<Reply> fields = new ArrayList<>();
-        add(fields, "name", Reply.bulk(consumer.name()));
-        add(fields, "seen-time", Reply.integer(consumer.seenMillis()));
-        add(fields, "active-time", Reply.integer(consumer.activeMillis()));
-        add(fields, "pel-count", Reply.integer(consumer.pending()));
+        addField(fields, "name", Reply.bulk(consumer.name()));
+        addField(fields, "seen-time", Reply.integer(consumer.seenMillis()));
+        addField(fields, "active-time", Reply.integer(consumer.activeMillis()));
+        addField(fields, "pel-count", Reply.integer(consumer.pending()));
         List<Reply> pending = new ArrayList<>();
         group.visitClaimed(consumer, StreamId.ZERO, StreamId.LAST, entry -> {
             pending.add(Reply.array(List.of(
@@ -155,7 +156,7 @@ final class InfoCommands {
                     Reply.integer(entry.deliveries()))));
             return count == 0 || pending.size() < count;
         });
-        add(fields, "pending", Reply.array(pending));
+        addField(fields, "pending", Reply.array(pending));
         return new Reply.Pairs(fields);
     }
 
@@ -164,12 +165,12 @@ final class InfoCommands {
         List<Reply> groups = new ArrayList<>();
         for (StreamGroup group : stream.groups()) {
             List<Reply> fields = new ArrayList<>();
-            add(fields, "name", Reply.bulk(group.name()));
-            add(fields, "consumers", Reply.integer(group.consumerCount()));
-            add(fields, "pending", Reply.integer(group.pending()));
-            add(fields, "last-delivered-id", StreamCalls.id(group.lastId()));
-            add(fields, "entries-read", orNull(group.entriesRead()));
-            add(fields, "lag", lag(stream.state(), group));
+            addField(fields, "name", Reply.bulk(group.name()));
+            addField(fields, "consumers", Reply.integer(group.consumerCount()));
+            addField(fields, "pending", Reply.integer(group.pending()));
+            addField(fields, "last-delivered-id", StreamCalls.id(group.lastId()));
+            addField(fields, "entries-read", orNull(group.entriesRead()));
+            addField(fields, "lag", lag(stream.state(), group));
             groups.add(new Reply.Pairs(fields));
         }
         return Reply.array(groups);
@@ -184,12 +185,12 @@ final class InfoCommands {
         for (StreamConsumer consumer : group.consumers()) {
             long idle = call.batch().nowMillis() - consumer.seenMillis();
             List<Reply> fields = new ArrayList<>();
-            add(fields, "name", Reply.bulk(consumer.name()));
-            add(fields, "pending", Reply.integer(consumer.pending()));
-            add(fields, "idle", Reply.integer(Math.max(0, idle)));
+            addField(fields, "name", Reply.bulk(consumer.name()));
+            addField(fields, "pending", Reply.integer(consumer.pending()));
+            addField(fields, "idle", Reply.integer(Math.max(0, idle)));
             long inactive = call.batch().nowMillis() - consumer.activeMillis();
             boolean never = consumer.activeMillis() == StreamPart.Consumer.NEVER;
-            add(fields, "inactive", Reply.integer(never ? -1 : Math.max(0, inactive)));
+            addField(fields, "inactive", Reply.integer(never ? -1 : Math.max(0, inactive)));
             consumers.add(new Reply.Pairs(fields));
         }
         return Reply.array(consumers);
@@ -202,10 +203,5 @@ final class InfoCommands {
 
     private static Reply orNull(long count) {
         return count == StreamPart.State.UNKNOWN ? Reply.NULL : Reply.integer(count);
-    }
-
-    private static void add(List<Reply> fields, String name, Reply value) {
-        fields.add(Reply.bulk(name));
-        fields.add(value);
     }
 }

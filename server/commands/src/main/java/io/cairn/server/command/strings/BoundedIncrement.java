@@ -1,5 +1,7 @@
 package io.cairn.server.command.strings;
 
+import static io.cairn.server.command.TextBytes.ascii;
+
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.Event;
@@ -12,7 +14,6 @@ import io.cairn.server.command.LongDouble;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -179,9 +180,5 @@ final class BoundedIncrement {
         } else {
             call.propagate(ascii("SET"), key, number, ascii("KEEPTTL"));
         }
-    }
-
-    private static byte[] ascii(String word) {
-        return word.getBytes(StandardCharsets.US_ASCII);
     }
 }

@@ -1,5 +1,7 @@
 package io.cairn.server.command.admin;
 
+import static io.cairn.server.command.Reply.addField;
+
 import io.cairn.server.command.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,22 +88,22 @@ final class ArgumentDocs {
         String type =
                 peek() == '(' ? "oneof" : peek() == '{' ? "block" : typed ? word.substring(colon + 1) : typeOf(name);
         List<Reply> pairs = new ArrayList<>();
-        add(pairs, "name", Reply.bulk(name));
-        add(pairs, "type", Reply.bulk(type));
+        addField(pairs, "name", Reply.bulk(name));
+        addField(pairs, "type", Reply.bulk(type));
         if (take("#")) {
-            add(pairs, "key_spec_index", Reply.integer(Integer.parseInt(name())));
+            addField(pairs, "key_spec_index", Reply.integer(Integer.parseInt(name())));
         } else if (type.equals(KEY)) {
-            add(pairs, "key_spec_index", Reply.integer(keys++));
+            addField(pairs, "key_spec_index", Reply.integer(keys++));
         }
         if (hasToken) {
-            add(pairs, "token", Reply.bulk(token));
+            addField(pairs, "token", Reply.bulk(token));
         }
         Reply within = take("(") ? closed(')') : take("{") ? closed('}') : null;
         if (take("@")) {
-            add(pairs, "since", Reply.bulk(name()));
+            addField(pairs, "since", Reply.bulk(name()));
         }
         if (take("!")) {
-            add(pairs, "deprecated_since", Reply.bulk(name()));
+            addField(pairs, "deprecated_since", Reply.bulk(name()));
         }
         List<Reply> flags = new ArrayList<>();
         boolean repeats = take("...");
@@ -118,21 +120,16 @@ final class ArgumentDocs {
             flags.add(Reply.simple("multiple_token"));
         }
         if (!flags.isEmpty()) {
-            add(pairs, "flags", new Reply.Members(flags));
+            addField(pairs, "flags", new Reply.Members(flags));
         }
         if (within != null) {
-            add(pairs, "arguments", within);
+            addField(pairs, "arguments", within);
         }
         return new Reply.Pairs(pairs);
     }
 
     private static String typeOf(String name) {
         return TYPES.contains(name) ? name : "string";
-    }
-
-    private static void add(List<Reply> pairs, String name, Reply value) {
-        pairs.add(Reply.bulk(name));
-        pairs.add(value);
     }
 
     private Reply closed(char close) {

@@ -2,6 +2,7 @@ package io.cairn.server.command.admin;
 
 import static io.cairn.server.command.Flag.ADMIN;
 import static io.cairn.server.command.Flag.NOSCRIPT;
+import static io.cairn.server.command.Reply.addField;
 
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.server.command.Call;
@@ -204,42 +205,45 @@ public final class HotKeysCommands {
         BitSet slots = request.slots();
         boolean isSampled = request.sampleRatio() > 1 && slots != null;
         List<Reply> fields = new ArrayList<>();
-        add(fields, "tracking-active", result.isActive() ? 1 : 0);
-        add(fields, "sample-ratio", request.sampleRatio());
+        addField(fields, "tracking-active", result.isActive() ? 1 : 0);
+        addField(fields, "sample-ratio", request.sampleRatio());
         fields.add(Reply.bulk("selected-slots"));
         fields.add(ranges(slots));
         if (isSampled) {
-            add(fields, "sampled-commands-selected-slots-us", result.sampled().nanos() / 1000);
+            addField(
+                    fields,
+                    "sampled-commands-selected-slots-us",
+                    result.sampled().nanos() / 1000);
         }
         if (slots != null) {
-            add(fields, "all-commands-selected-slots-us", result.selected().nanos() / 1000);
+            addField(fields, "all-commands-selected-slots-us", result.selected().nanos() / 1000);
         }
-        add(fields, "all-commands-all-slots-us", result.all().nanos() / 1000);
+        addField(fields, "all-commands-all-slots-us", result.all().nanos() / 1000);
         if (isSampled) {
-            add(
+            addField(
                     fields,
                     "net-bytes-sampled-commands-selected-slots",
                     result.sampled().bytes());
         }
         if (slots != null) {
-            add(
+            addField(
                     fields,
                     "net-bytes-all-commands-selected-slots",
                     result.selected().bytes());
         }
-        add(fields, "net-bytes-all-commands-all-slots", result.all().bytes());
-        add(
+        addField(fields, "net-bytes-all-commands-all-slots", result.all().bytes());
+        addField(
                 fields,
                 "collection-start-time-unix-ms",
                 call.batch().context().clock().toWallMillis(result.startMillis()));
-        add(fields, "collection-duration-ms", result.millis());
+        addField(fields, "collection-duration-ms", result.millis());
         if (request.time()) {
             CpuTime now = cpuTime.get();
-            add(fields, "total-cpu-time-user-ms", now.user() - atStart.user());
-            add(fields, "total-cpu-time-sys-ms", now.system() - atStart.system());
+            addField(fields, "total-cpu-time-user-ms", now.user() - atStart.user());
+            addField(fields, "total-cpu-time-sys-ms", now.system() - atStart.system());
         }
         if (request.traffic()) {
-            add(fields, "total-net-bytes", result.sampled().bytes());
+            addField(fields, "total-net-bytes", result.sampled().bytes());
         }
         if (request.time()) {
             fields.add(Reply.bulk("by-cpu-time-us"));
@@ -250,11 +254,6 @@ public final class HotKeysCommands {
             fields.add(named(result.byTraffic(), 1));
         }
         return Reply.array(List.of(new Reply.Pairs(fields)));
-    }
-
-    private static void add(List<Reply> fields, String name, long value) {
-        fields.add(Reply.bulk(name));
-        fields.add(Reply.integer(value));
     }
 
     private static Reply named(List<HotKeys.Key> keys, long unit) {

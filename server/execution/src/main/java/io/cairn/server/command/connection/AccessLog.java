@@ -1,5 +1,7 @@
 package io.cairn.server.command.connection;
 
+import static io.cairn.server.command.Reply.addField;
+
 import io.cairn.server.acl.Denial;
 import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
@@ -139,21 +141,16 @@ public final class AccessLog {
 
     private Reply entry(Refusal refusal) {
         List<Reply> pairs = new ArrayList<>();
-        add(pairs, "count", Reply.integer(refusal.count));
-        add(pairs, "reason", Reply.bulk(refusal.reason));
-        add(pairs, "context", Reply.bulk(refusal.context));
-        add(pairs, "object", Reply.bulk(refusal.object));
-        add(pairs, "username", Reply.bulk(refusal.user));
-        add(pairs, "age-seconds", Reply.real((counters.clock.monotonicMillis() - refusal.last) / 1000.0));
-        add(pairs, "client-info", Reply.bulk(refusal.client));
-        add(pairs, "entry-id", Reply.integer(refusal.id));
-        add(pairs, "timestamp-created", Reply.integer(refusal.createdAt));
-        add(pairs, "timestamp-last-updated", Reply.integer(refusal.updatedAt));
+        addField(pairs, "count", Reply.integer(refusal.count));
+        addField(pairs, "reason", Reply.bulk(refusal.reason));
+        addField(pairs, "context", Reply.bulk(refusal.context));
+        addField(pairs, "object", Reply.bulk(refusal.object));
+        addField(pairs, "username", Reply.bulk(refusal.user));
+        addField(pairs, "age-seconds", Reply.real((counters.clock.monotonicMillis() - refusal.last) / 1000.0));
+        addField(pairs, "client-info", Reply.bulk(refusal.client));
+        addField(pairs, "entry-id", Reply.integer(refusal.id));
+        addField(pairs, "timestamp-created", Reply.integer(refusal.createdAt));
+        addField(pairs, "timestamp-last-updated", Reply.integer(refusal.updatedAt));
         return new Reply.Pairs(pairs);
-    }
-
-    private static void add(List<Reply> pairs, String name, Reply value) {
-        pairs.add(Reply.bulk(name));
-        pairs.add(value);
     }
 }

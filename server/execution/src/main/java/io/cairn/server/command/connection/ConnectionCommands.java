@@ -6,6 +6,7 @@ import static io.cairn.server.command.Flag.LOADING;
 import static io.cairn.server.command.Flag.NOSCRIPT;
 import static io.cairn.server.command.Flag.NO_AUTH;
 import static io.cairn.server.command.Flag.STALE;
+import static io.cairn.server.command.Reply.addField;
 
 import io.cairn.server.acl.Account;
 import io.cairn.server.acl.User;
@@ -172,19 +173,14 @@ public final class ConnectionCommands {
 
     private Reply greeting(Session session, boolean inCluster) {
         List<Reply> pairs = new ArrayList<>();
-        add(pairs, "server", Reply.bulk("redis"));
-        add(pairs, "version", Reply.bulk(Compatibility.VERSION));
-        add(pairs, "proto", Reply.integer(session.protocol()));
-        add(pairs, "id", Reply.integer(session.id()));
-        add(pairs, "mode", Reply.bulk(inCluster ? "cluster" : "standalone"));
-        add(pairs, "role", Reply.bulk(role.get()));
-        add(pairs, "modules", Reply.EMPTY_ARRAY);
+        addField(pairs, "server", Reply.bulk("redis"));
+        addField(pairs, "version", Reply.bulk(Compatibility.VERSION));
+        addField(pairs, "proto", Reply.integer(session.protocol()));
+        addField(pairs, "id", Reply.integer(session.id()));
+        addField(pairs, "mode", Reply.bulk(inCluster ? "cluster" : "standalone"));
+        addField(pairs, "role", Reply.bulk(role.get()));
+        addField(pairs, "modules", Reply.EMPTY_ARRAY);
         return new Reply.Pairs(pairs);
-    }
-
-    private static void add(List<Reply> pairs, String key, Reply value) {
-        pairs.add(Reply.bulk(key));
-        pairs.add(value);
     }
 
     private static Reply select(Call call) {

@@ -1,5 +1,7 @@
 package io.cairn.server.cluster.client;
 
+import static io.cairn.server.command.Reply.addField;
+
 import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterNode;
@@ -161,21 +163,16 @@ final class ClusterReplies {
     private Reply node(ClusterNode node, boolean isSecure) {
         List<Reply> more = new ArrayList<>();
         if (!endpoints.preferred().equals("ip")) {
-            add(more, "ip", Reply.bulk(node.ip()));
+            addField(more, "ip", Reply.bulk(node.ip()));
         }
         if (!endpoints.preferred().equals("hostname") && !node.hostname().isEmpty()) {
-            add(more, "hostname", Reply.bulk(node.hostname()));
+            addField(more, "hostname", Reply.bulk(node.hostname()));
         }
         return Reply.array(List.of(
                 endpoints.hostOrNull(node),
                 Reply.integer(endpoints.port(node, isSecure)),
                 Reply.bulk(node.id()),
                 new Reply.Pairs(more)));
-    }
-
-    private static void add(List<Reply> pairs, String name, Reply value) {
-        pairs.add(Reply.bulk(name));
-        pairs.add(value);
     }
 
     // ---- SHARDS
@@ -197,8 +194,8 @@ final class ClusterReplies {
                 nodes.add(member(primary, liveness(liveness, primary)));
                 replicas(now, primary).forEach(replica -> nodes.add(member(replica, liveness(liveness, replica))));
                 List<Reply> shard = new ArrayList<>();
-                add(shard, "slots", Reply.array(slots.getOrDefault(primary.id(), List.of())));
-                add(shard, "nodes", Reply.array(nodes));
+                addField(shard, "slots", Reply.array(slots.getOrDefault(primary.id(), List.of())));
+                addField(shard, "nodes", Reply.array(nodes));
                 shards.add(new Reply.Pairs(shard));
             }
         }
@@ -207,24 +204,24 @@ final class ClusterReplies {
 
     private Reply member(ClusterNode node, Liveness liveness) {
         List<Reply> fields = new ArrayList<>();
-        add(fields, "id", Reply.bulk(node.id()));
+        addField(fields, "id", Reply.bulk(node.id()));
         if (node.port() > 0) {
-            add(fields, endpoints.areSecure() ? "tls-port" : "port", Reply.integer(node.port()));
+            addField(fields, endpoints.areSecure() ? "tls-port" : "port", Reply.integer(node.port()));
         }
         if (node.secondPort() > 0) {
-            add(fields, endpoints.areSecure() ? "port" : "tls-port", Reply.integer(node.secondPort()));
+            addField(fields, endpoints.areSecure() ? "port" : "tls-port", Reply.integer(node.secondPort()));
         }
-        add(fields, "ip", Reply.bulk(node.ip()));
-        add(fields, "endpoint", Reply.bulk(endpoints.host(node)));
+        addField(fields, "ip", Reply.bulk(node.ip()));
+        addField(fields, "endpoint", Reply.bulk(endpoints.host(node)));
         if (!node.hostname().isEmpty()) {
-            add(fields, "hostname", Reply.bulk(node.hostname()));
+            addField(fields, "hostname", Reply.bulk(node.hostname()));
         }
         boolean isReplica = node.is(NodeFlag.REPLICA);
-        add(fields, "role", Reply.bulk(isReplica ? "replica" : "master"));
-        add(fields, "replication-offset", Reply.integer(liveness.replicationOffset()));
+        addField(fields, "role", Reply.bulk(isReplica ? "replica" : "master"));
+        addField(fields, "replication-offset", Reply.integer(liveness.replicationOffset()));
         boolean isFailed = node.is(NodeFlag.FAILED) || node.is(NodeFlag.SUSPECTED);
         boolean isLoading = isReplica && liveness.replicationOffset() == 0;
-        add(fields, "health", Reply.bulk(isFailed ? "fail" : isLoading ? "loading" : "online"));
+        addField(fields, "health", Reply.bulk(isFailed ? "fail" : isLoading ? "loading" : "online"));
         return new Reply.Pairs(fields);
     }
 
@@ -237,12 +234,12 @@ final class ClusterReplies {
 
     private static Reply link(BusLink link) {
         List<Reply> fields = new ArrayList<>();
-        add(fields, "direction", Reply.bulk(link.outgoing() ? "to" : "from"));
-        add(fields, "node", Reply.bulk(link.nodeId()));
-        add(fields, "create-time", Reply.integer(link.createdMillis()));
-        add(fields, "events", Reply.bulk(link.events()));
-        add(fields, "send-buffer-allocated", Reply.integer(link.sendBufferAllocatedBytes()));
-        add(fields, "send-buffer-used", Reply.integer(link.sendBufferUsedBytes()));
+        addField(fields, "direction", Reply.bulk(link.outgoing() ? "to" : "from"));
+        addField(fields, "node", Reply.bulk(link.nodeId()));
+        addField(fields, "create-time", Reply.integer(link.createdMillis()));
+        addField(fields, "events", Reply.bulk(link.events()));
+        addField(fields, "send-buffer-allocated", Reply.integer(link.sendBufferAllocatedBytes()));
+        addField(fields, "send-buffer-used", Reply.integer(link.sendBufferUsedBytes()));
         return new Reply.Pairs(fields);
     }
 

@@ -1,5 +1,7 @@
 package io.cairn.server.cluster.moves;
 
+import static io.cairn.server.command.Reply.addField;
+
 import io.cairn.server.command.Reply;
 import io.cairn.wal.time.Clock;
 import java.util.ArrayDeque;
@@ -90,26 +92,21 @@ public final class SlotMoves {
 
     private Reply describe(SlotMove move) {
         List<Reply> fields = new ArrayList<>();
-        add(fields, "name", Reply.bulk(move.name()));
-        add(fields, "operation", Reply.bulk(move.direction().name()));
-        add(fields, "slot_ranges", Reply.bulk(move.ranges()));
+        addField(fields, "name", Reply.bulk(move.name()));
+        addField(fields, "operation", Reply.bulk(move.direction().name()));
+        addField(fields, "slot_ranges", Reply.bulk(move.ranges()));
         if (!move.target().isEmpty()) { // A replica does not know the nodes.
-            add(fields, "target_node", Reply.bulk(move.target()));
-            add(fields, "source_node", Reply.bulk(move.source()));
+            addField(fields, "target_node", Reply.bulk(move.target()));
+            addField(fields, "source_node", Reply.bulk(move.source()));
         }
-        add(fields, "create_time", seconds(move.createdMillis()));
-        add(fields, "last_update_time", seconds(move.sinceMillis()));
-        add(fields, "last_ack_time", seconds(move.ackMillis()));
-        add(fields, "state", Reply.bulk(move.state().toString()));
-        add(fields, "message", Reply.bulk(move.message()));
-        add(fields, "cow_size", Reply.ZERO); // Cairn does not fork.
-        add(fields, "remaining_repl_size", Reply.integer(move.unsentBytes()));
+        addField(fields, "create_time", seconds(move.createdMillis()));
+        addField(fields, "last_update_time", seconds(move.sinceMillis()));
+        addField(fields, "last_ack_time", seconds(move.ackMillis()));
+        addField(fields, "state", Reply.bulk(move.state().toString()));
+        addField(fields, "message", Reply.bulk(move.message()));
+        addField(fields, "cow_size", Reply.ZERO); // Cairn does not fork.
+        addField(fields, "remaining_repl_size", Reply.integer(move.unsentBytes()));
         return new Reply.Pairs(fields);
-    }
-
-    private static void add(List<Reply> fields, String name, Reply value) {
-        fields.add(Reply.bulk(name));
-        fields.add(value);
     }
 
     private Reply seconds(long monotonicMillis) {
