@@ -8,11 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.Step;
 import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.engine.recovery.SnapshotSource;
-import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.simulation.TestClock;
@@ -36,18 +34,7 @@ class InterruptedChangeTest {
     }
 
     private static EngineOptions options(Path directory) {
-        return new EngineOptions(
-                directory,
-                false,
-                true,
-                16,
-                WalOptions.defaults(),
-                RocksOptions.small(),
-                1 << 20,
-                0,
-                TestClock.stopped(1_000_000),
-                EngineOptions::randomId,
-                Limits.DEFAULT);
+        return TestOptions.small(directory, false, WalOptions.defaults(), TestClock.stopped(1_000_000));
     }
 
     private Engine open() throws IOException {

@@ -8,12 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.Step;
 import io.cairn.engine.keyspace.StepObserver;
 import io.cairn.engine.maintenance.ReplacedData;
 import io.cairn.engine.recovery.SnapshotSource;
-import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.LocalFiles;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.WalOptions;
@@ -50,18 +48,7 @@ class ReplacedDataTest {
     }
 
     private Engine open(Path directory, boolean memory) throws IOException {
-        EngineOptions options = new EngineOptions(
-                directory,
-                memory,
-                true,
-                16,
-                WalOptions.defaults(),
-                RocksOptions.small(),
-                1 << 20,
-                0,
-                clock,
-                EngineOptions::randomId,
-                Limits.DEFAULT);
+        EngineOptions options = TestOptions.small(directory, memory, WalOptions.defaults(), clock);
         return Engine.open(options, commands, SnapshotSource.NONE, step -> observer.at(step));
     }
 

@@ -8,10 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.StepObserver;
 import io.cairn.engine.recovery.SnapshotSource;
-import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
@@ -42,18 +40,8 @@ class RewindTest {
     private final TestClock clock = TestClock.stopped(1_000_000);
 
     private Engine open(Path directory, boolean memory, StepObserver steps) throws IOException {
-        EngineOptions options = new EngineOptions(
-                directory,
-                false,
-                true,
-                16,
-                WalOptions.defaults().withSegmentBytes(200),
-                RocksOptions.small(),
-                1 << 20,
-                0,
-                clock,
-                EngineOptions::randomId,
-                Limits.DEFAULT);
+        EngineOptions options =
+                TestOptions.small(directory, false, WalOptions.defaults().withSegmentBytes(200), clock);
         return Engine.open(memory ? options.inMemory(true) : options, commands, SnapshotSource.NONE, steps);
     }
 

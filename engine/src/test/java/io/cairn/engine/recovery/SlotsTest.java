@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.TestOptions;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.entry.ValueType;
@@ -19,13 +20,11 @@ import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.KeyWalk;
 import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.types.set.SetEdit;
 import io.cairn.engine.types.set.Sets;
 import io.cairn.wal.WalOptions;
@@ -86,18 +85,8 @@ class SlotsTest {
             new CommandBatch(new EngineContext(Clock.SYSTEM), true); // of the engine that was opened last
 
     private Engine open(boolean memory, boolean inSlots) throws IOException {
-        EngineOptions options = new EngineOptions(
-                directory,
-                memory,
-                true,
-                16,
-                WalOptions.defaults(),
-                RocksOptions.small(),
-                1 << 20,
-                0,
-                TestClock.stopped(1_000_000),
-                EngineOptions::randomId,
-                Limits.DEFAULT);
+        EngineOptions options =
+                TestOptions.small(directory, memory, WalOptions.defaults(), TestClock.stopped(1_000_000));
         Engine engine = Engine.open(inSlots ? options.inSlots() : options, COMMANDS, SnapshotSource.NONE);
         batch = new CommandBatch(engine.context(), true);
         return engine;

@@ -18,95 +18,74 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the model tests of the data types on the disk store. By default they use the in-memory store. */
 @Tag("slow")
 class TypesOnDiskTest {
-    private static RowStore open(Path directory) {
+    @TempDir
+    Path directory;
+
+    private RowStore open() {
         return RocksRowStore.open(directory.resolve("rows"), RocksOptions.small());
     }
 
     @Nested
     class OfStrings extends StringsModelTest {
-        @TempDir
-        Path directory;
-
         @Override
         public RowStore openStore() {
-            return open(directory);
+            return open();
         }
     }
 
     @Nested
     class OfHashes extends HashesModelTest {
-        @TempDir
-        Path directory;
-
         @Override
         public RowStore openStore() {
-            return open(directory);
+            return open();
         }
     }
 
     @Nested
     class OfSets extends SetsModelTest {
-        @TempDir
-        Path directory;
-
         @Override
         public RowStore openStore() {
-            return open(directory);
+            return open();
         }
     }
 
     @Nested
     class OfLists extends ListsModelTest {
-        @TempDir
-        Path directory;
-
         @Override
         public RowStore openStore() {
-            return open(directory);
+            return open();
         }
     }
 
     @Nested
     class OfSortedSets extends SortedSetsModelTest {
-        @TempDir
-        Path directory;
-
         @Override
         public RowStore openStore() {
-            return open(directory);
+            return open();
         }
     }
 
     @Nested
     class OfStreams extends StreamsModelTest {
-        @TempDir
-        Path directory;
-
         @Override
         public RowStore openStore() {
-            return open(directory);
+            return open();
         }
     }
 
     @Nested
     class OfRanks extends ScoreIndexTest {
-        @TempDir
-        Path directory;
-
         @Override
         public RowStore openStore() {
-            return open(directory);
+            return open();
         }
     }
 
     @Nested
     class OfLargeCollections extends LargeCollectionsTest {
-        @TempDir
-        Path directory;
-
         @Override
         RowStore openStore() {
-            return open(directory);
+            return open();
         }
     }
 }

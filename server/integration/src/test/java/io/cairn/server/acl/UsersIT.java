@@ -1,11 +1,12 @@
 package io.cairn.server.acl;
 
+import static io.cairn.server.support.Scene.transcript;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.support.RawClient;
 import io.cairn.server.support.RunningServer;
-import io.cairn.server.support.Scene;
+import io.cairn.server.support.Scene.Play;
 import io.cairn.snapshot.peer.Await;
 import io.cairn.snapshot.peer.PeerServer;
 import io.cairn.snapshot.peer.RedisProcess;
@@ -26,10 +27,6 @@ final class UsersIT {
 
     @TempDir
     Path directory;
-
-    private interface Play {
-        void on(Scene scene) throws IOException;
-    }
 
     private static Map<String, Play> plays() {
         Map<String, Play> plays = new LinkedHashMap<>();
@@ -140,13 +137,6 @@ final class UsersIT {
         return plays;
     }
 
-    private static String played(Map.Entry<String, Play> play, int port) throws IOException {
-        try (Scene scene = new Scene(port)) {
-            play.getValue().on(scene);
-            return scene.text();
-        }
-    }
-
     @Test
     void userChangesAffectClientsAsOnARealServer() throws IOException {
         for (PeerServer peer : List.of(PeerServer.VALKEY_9_1)) {
@@ -155,8 +145,8 @@ final class UsersIT {
             for (Map.Entry<String, Play> play : plays().entrySet()) {
                 try (RedisProcess redis = RedisProcess.start(peer.program(), directory);
                         RunningServer ours = RunningServer.inMemory()) {
-                    expected.add(play.getKey() + "\n" + played(play, redis.port()));
-                    found.add(play.getKey() + "\n" + played(play, ours.port()));
+                    expected.add(play.getKey() + "\n" + transcript(play, redis.port()));
+                    found.add(play.getKey() + "\n" + transcript(play, ours.port()));
                 }
             }
             assertEquals(String.join("\n", expected), String.join("\n", found));

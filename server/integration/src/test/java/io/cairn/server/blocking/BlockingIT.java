@@ -1,5 +1,6 @@
 package io.cairn.server.blocking;
 
+import static io.cairn.server.support.Scene.transcript;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +10,7 @@ import io.cairn.server.support.Logged;
 import io.cairn.server.support.RawClient;
 import io.cairn.server.support.RunningServer;
 import io.cairn.server.support.Scene;
+import io.cairn.server.support.Scene.Play;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.util.Arrays;
@@ -20,9 +22,6 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that scenarios with blocked clients produce the same replies and effects on Cairn and on a real server. */
 final class BlockingIT {
-    private interface Play {
-        void on(Scene scene) throws IOException;
-    }
 
     private static Map<String, Play> plays() {
         Map<String, Play> plays = new LinkedHashMap<>();
@@ -516,7 +515,7 @@ final class BlockingIT {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             for (Map.Entry<String, Play> play : plays().entrySet()) {
-                assertEquals(played(play, peer.port()), played(play, server.port()), play.getKey());
+                assertEquals(transcript(play, peer.port()), transcript(play, server.port()), play.getKey());
             }
         }
     }
@@ -527,7 +526,7 @@ final class BlockingIT {
                 RunningServer server = RunningServer.inMemory()) {
             server.reluctant(new Random(seed), 3);
             for (Map.Entry<String, Play> play : plays().entrySet()) {
-                assertEquals(played(play, peer.port()), played(play, server.port()), play.getKey());
+                assertEquals(transcript(play, peer.port()), transcript(play, server.port()), play.getKey());
             }
             try (RawClient wire = server.connect()) {
                 assertFalse(wire.call("INFO", "stats").contains("commands_off_loop:0\r\n"), "nothing was restarted");
@@ -542,7 +541,7 @@ final class BlockingIT {
             for (Map.Entry<String, Play> play : plays().entrySet()) {
                 long theirStart = peer.appended();
                 int ourStart = Logged.bytes(server).length;
-                assertEquals(played(play, peer.port()), played(play, server.port()), play.getKey());
+                assertEquals(transcript(play, peer.port()), transcript(play, server.port()), play.getKey());
                 byte[] ours = Logged.bytes(server);
                 // Of a search that stores places, ours logs what it has found.
                 String theirs = lines(peer.appendedSince(theirStart))
@@ -609,13 +608,6 @@ final class BlockingIT {
                 assertEquals(":1\r\n", director.call("RPUSH", "k", "v"));
                 assertEquals(":1\r\n", director.call("DEL", "k"));
             }
-        }
-    }
-
-    private static String played(Map.Entry<String, Play> play, int port) throws IOException {
-        try (Scene scene = new Scene(port)) {
-            play.getValue().on(scene);
-            return scene.text();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.server.script;
 
+import static io.cairn.server.support.Scene.transcript;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -7,7 +8,7 @@ import io.cairn.server.differential.Peer;
 import io.cairn.server.support.Logged;
 import io.cairn.server.support.RawClient;
 import io.cairn.server.support.RunningServer;
-import io.cairn.server.support.Scene;
+import io.cairn.server.support.Scene.Play;
 import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.util.Arrays;
@@ -22,9 +23,6 @@ import org.junit.jupiter.api.Test;
  * server.
  */
 final class ScriptScenesIT {
-    private interface Play {
-        void on(Scene scene) throws IOException;
-    }
 
     private static Map<String, Play> plays() {
         Map<String, Play> plays = new LinkedHashMap<>();
@@ -210,7 +208,7 @@ final class ScriptScenesIT {
 
     private static void playOn(Peer peer, RunningServer server) throws IOException {
         for (Map.Entry<String, Play> play : plays().entrySet()) {
-            assertEquals(played(play, peer.port()), played(play, server.port()), play.getKey());
+            assertEquals(transcript(play, peer.port()), transcript(play, server.port()), play.getKey());
         }
     }
 
@@ -221,7 +219,7 @@ final class ScriptScenesIT {
             for (Map.Entry<String, Play> play : plays().entrySet()) {
                 long theirStart = peer.appended();
                 int ourStart = Logged.bytes(server).length;
-                assertEquals(played(play, peer.port()), played(play, server.port()), play.getKey());
+                assertEquals(transcript(play, peer.port()), transcript(play, server.port()), play.getKey());
                 byte[] ours = Logged.bytes(server);
                 assertEquals(
                         lines(peer.appendedSince(theirStart)),
@@ -236,12 +234,5 @@ final class ScriptScenesIT {
         List<String> lines = Logged.lines(stream);
         lines.removeIf(line -> line.matches("(select|multi|exec|publish)\\b.*"));
         return String.join("\n", lines);
-    }
-
-    private static String played(Map.Entry<String, Play> play, int port) throws IOException {
-        try (Scene scene = new Scene(port)) {
-            play.getValue().on(scene);
-            return scene.text();
-        }
     }
 }

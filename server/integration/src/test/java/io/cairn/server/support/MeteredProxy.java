@@ -33,11 +33,12 @@ public final class MeteredProxy implements AutoCloseable {
         });
     }
 
-    private interface Work {
+    interface Work {
         void run() throws IOException, InterruptedException;
     }
 
-    private static void start(Work work) {
+    /** Runs work on a daemon thread until one of its sockets is closed. */
+    static void start(Work work) {
         Thread thread = new Thread(
                 () -> {
                     try {

@@ -14,6 +14,11 @@ import java.util.TreeMap;
  * <p><i>Confined to the test's thread.</i>
  */
 public final class Scene implements AutoCloseable {
+    /** The steps of a scenario. */
+    public interface Play {
+        void on(Scene scene) throws IOException;
+    }
+
     private final int port;
     private final RawClient director;
     private final Map<String, RawClient> clients = new TreeMap<>();
@@ -25,6 +30,14 @@ public final class Scene implements AutoCloseable {
         this.port = port;
         director = new RawClient(port);
         director.call("FLUSHALL");
+    }
+
+    /** Runs a named scenario on a server and returns its transcript. */
+    public static String transcript(Map.Entry<String, Play> play, int port) throws IOException {
+        try (Scene scene = new Scene(port)) {
+            play.getValue().on(scene);
+            return scene.text();
+        }
     }
 
     private RawClient client(String name) throws IOException {

@@ -25,27 +25,7 @@ public final class SlowRoad implements AutoCloseable {
     /** A road to that port. */
     public SlowRoad(int port) throws IOException {
         this.port = port;
-        start(this::accept);
-    }
-
-    private interface Work {
-        void run() throws IOException, InterruptedException;
-    }
-
-    private static void start(Work work) {
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        work.run();
-                    } catch (IOException e) {
-                        // one of the ends was closed
-                    } catch (InterruptedException e) {
-                        Thread.currentThread().interrupt();
-                    }
-                },
-                "road");
-        thread.setDaemon(true);
-        thread.start();
+        MeteredProxy.start(this::accept);
     }
 
     private void accept() throws IOException {
@@ -54,8 +34,8 @@ public final class SlowRoad implements AutoCloseable {
             Socket to = new Socket(InetAddress.getLoopbackAddress(), port);
             to.setTcpNoDelay(true);
             from.setTcpNoDelay(true);
-            start(() -> carry(from, to, false));
-            start(() -> carry(to, from, true));
+            MeteredProxy.start(() -> carry(from, to, false));
+            MeteredProxy.start(() -> carry(to, from, true));
         }
     }
 
