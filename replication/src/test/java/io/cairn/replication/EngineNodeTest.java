@@ -139,7 +139,7 @@ class EngineNodeTest {
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    void rejectsADamagedOrNewerFile(long seed) throws IOException {
+    void rejectsACorruptOrNewerFile(long seed) throws IOException {
         Random random = new Random(seed);
         Path file = directory.resolve("quorum");
         byte[] valid = Files.readAllBytes(file);

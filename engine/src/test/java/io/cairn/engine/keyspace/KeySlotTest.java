@@ -34,7 +34,7 @@ class KeySlotTest {
 
     /** Long keys are looked at eight bytes at a time. */
     @Seeded(runs = 200)
-    void isTheSameHoweverLongTheKeyIs(long seed) {
+    void matchesReferenceImplementationForAnyKeyLength(long seed) {
         Random random = new Random(seed);
         byte[] key = new byte[random.nextInt(50)];
         random.nextBytes(key);

@@ -62,7 +62,7 @@ class RowOverlayTest {
 
     /** What a cursor shows is the same for the first ones of a batch, which look at all rows, and for later ones. */
     @Seeded(runs = 20)
-    void cursorsShowRowsAsTheyAreWhileTheyComeAndGo(long seed) {
+    void cursorsReflectInsertionsAndDeletions(long seed) {
         Random random = new Random(seed);
         try (MemoryRowStore store = new MemoryRowStore()) {
             RowBatch stored = store.newBatch();

@@ -99,7 +99,7 @@ class NewRowsTest {
     }
 
     @Seeded(runs = 2, longRuns = 100)
-    void leavesWholeCollectionsAndNothingElse(long seed) throws Exception {
+    void leavesCompleteCollectionsAndNoOrphanedRows(long seed) throws Exception {
         Random random = new Random(seed);
         Path current = directory.resolve("rows" + directories++);
         Running running = new Running(current);

@@ -73,7 +73,7 @@ class StreamScannerTest {
     }
 
     @Seeded(runs = 200, longRuns = 20_000)
-    void findsTheEndsOfUnitsHoweverTheBytesCome(long seed) {
+    void findsUnitBoundariesInAnyChunking(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         Stream stream = new Stream(random);
         for (int i = 1 + random.nextInt(30); i > 0; i--) {

@@ -127,7 +127,7 @@ class GapCursorTest {
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    void losesNothingToWritersMeanwhile(long seed) throws InterruptedException {
+    void missesNoRowUnderConcurrentWrites(long seed) throws InterruptedException {
         try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small())) {
             int keys = 100_000;
             put(store, 0, keys);

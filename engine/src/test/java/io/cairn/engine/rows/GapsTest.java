@@ -122,7 +122,7 @@ class GapsTest {
 
     /** Rows that come before those that are known to be the first, in ranges of every kind. */
     @Seeded(runs = 5, longRuns = 500)
-    void findsWhatTheModelHas(long seed) {
+    void agreesWithTheModel(long seed) {
         Random random = new Random(seed);
         SortedSet<Long> model = new TreeSet<>();
         for (int step = 0; step < 3000; step++) {
@@ -156,7 +156,7 @@ class GapsTest {
 
     /** The thread that works them off misses none, wherever they are added meanwhile. */
     @Seeded(runs = 2, longRuns = 100)
-    void losesNothingToWritersMeanwhile(long seed) throws InterruptedException {
+    void missesNoRowUnderConcurrentWrites(long seed) throws InterruptedException {
         int rows = 30_000;
         AtomicInteger added = new AtomicInteger();
         Thread writer = new Thread(() -> {

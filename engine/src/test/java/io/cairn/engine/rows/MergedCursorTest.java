@@ -23,7 +23,7 @@ class MergedCursorTest {
     private final TreeMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
 
     @Seeded(runs = 8)
-    void showsWhatWaitsAndWhatIsApplied(long seed, @TempDir Path directory) {
+    void mergesMemtableRowsWithFlushedRows(long seed, @TempDir Path directory) {
         Random random = new Random(seed);
         model.clear();
         try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small())) {

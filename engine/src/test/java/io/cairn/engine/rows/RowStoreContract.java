@@ -56,7 +56,7 @@ public abstract class RowStoreContract {
 
     /** Names of keys are not spread evenly over the alphabet. */
     @Seeded(runs = 2, longRuns = 50)
-    void drawsEachKeyAsOftenWhateverItsNeighbours(long seed) {
+    void samplesKeysUniformlyRegardlessOfNeighbours(long seed) {
         Random random = new Random(seed);
         Set<String> keys = new HashSet<>(List.of("", "config", "a", "ab", "abc"));
         for (int i = 0; i < 1500; i++) {

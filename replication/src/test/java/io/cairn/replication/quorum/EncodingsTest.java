@@ -23,7 +23,7 @@ class EncodingsTest {
     }
 
     @Seeded(runs = 3, longRuns = 100)
-    void rejectsDamagedTextOrParsesItConsistently(long seed) {
+    void rejectsCorruptTextOrParsesItConsistently(long seed) {
         Random random = new Random(seed);
         fuzz(random, GREETING, Greeting::parse, Greeting::encode);
         fuzz(random, STATE, VoterState::parse, VoterState::encode);

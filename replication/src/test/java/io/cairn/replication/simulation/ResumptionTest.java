@@ -87,7 +87,7 @@ class ResumptionTest {
     }
 
     @Seeded(runs = 2, longRuns = 100)
-    void afterRestartsOfThePrimaryWhileItWasAway(long seed) throws IOException, InterruptedException {
+    void afterPrimaryRestartsWhileDisconnected(long seed) throws IOException, InterruptedException {
         begin(seed);
         replica.stop();
         restartPrimary(4);
@@ -127,7 +127,7 @@ class ResumptionTest {
 
     /** The node that took its place lacks what the old primary wrote last: that is given up, and nothing is sent anew. */
     @Seeded(runs = 4, longRuns = 100)
-    void afterHavingWrittenWhatItsSuccessorNeverHad(long seed) throws IOException, InterruptedException {
+    void afterWritesThatItsSuccessorNeverReceived(long seed) throws IOException, InterruptedException {
         begin(seed);
         SimulatedNode old = primary;
         SimulatedNode successor = replica;
@@ -159,7 +159,7 @@ class ResumptionTest {
 
     /** Each of two replicas was there in other lives of their primary; one takes its place, the other follows it. */
     @Seeded(runs = 2, longRuns = 100)
-    void fromAReplicaThatMissedSomeLivesOfTheirPrimary(long seed) throws IOException, InterruptedException {
+    void fromAReplicaThatMissedSomeRestartsOfThePrimary(long seed) throws IOException, InterruptedException {
         begin(seed);
         SimulatedNode other = new SimulatedNode(world, REPLICA + 1, directory.resolve("other"), false);
         try {
@@ -199,7 +199,7 @@ class ResumptionTest {
 
     /** The copy has written what the primary has not, as many bytes as that one or more: it gives that up. */
     @Seeded(runs = 2, longRuns = 100)
-    void fromWhereBothHaveWrittenSince(long seed) throws IOException, InterruptedException {
+    void afterACopyAndThePrimaryHaveDiverged(long seed) throws IOException, InterruptedException {
         begin(seed);
         world.run(200); // the primary keeps earlier rows at its next tick, to which the copy can go back
         replica.stop();

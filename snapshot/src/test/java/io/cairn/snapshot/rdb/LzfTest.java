@@ -34,7 +34,7 @@ class LzfTest {
 
     /** Damaged or not. */
     @Seeded(runs = 50, longRuns = 5000)
-    void readsInPartsWhatItReadsWhole(long seed) {
+    void incrementalDecompressionMatchesOneShot(long seed) {
         Random random = new Random(seed);
         for (int round = 0; round < 20; round++) {
             byte[] input = input(random);

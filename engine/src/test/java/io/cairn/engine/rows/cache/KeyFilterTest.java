@@ -14,7 +14,7 @@ class KeyFilterTest {
     private static final int KEYS = 3_000_000;
 
     @Seeded
-    void knowsEveryKeyAndFewOthers(long seed) {
+    void hasNoFalseNegativesAndFewFalsePositives(long seed) {
         KeyFilter filter = new KeyFilter(64 << 20, true);
         Random random = new Random(seed);
         for (int i = 0; i < KEYS; i++) {

@@ -222,7 +222,7 @@ class RangeCacheTest {
 
     /** Writes and cursors at random, with reads that would block and rows that are not kept, against the plain map. */
     @Seeded(runs = 20, longRuns = 2000)
-    void behavesAsTheRowsBehindIt(long seed) {
+    void agreesWithTheUnderlyingRows(long seed) {
         Random random = new Random(seed);
         rows.clear();
         cache = new RangeCache(random.nextBoolean() ? 1 << 20 : 8 << 10);

@@ -18,7 +18,7 @@ class RowBlockTest {
     private final TreeMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
 
     @Seeded(runs = 20)
-    void findsRowsWhereAnOrderedMapHasThem(long seed) {
+    void agreesWithASortedMap(long seed) {
         Random random = new Random(seed);
         RowBlock block = RowBlock.NONE;
         for (int step = 0; step < 400; step++) {

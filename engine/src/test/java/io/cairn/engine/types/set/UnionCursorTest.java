@@ -67,7 +67,7 @@ class UnionCursorTest {
     }
 
     @Seeded(runs = 20, longRuns = 500)
-    void leavesNothingOpenWhereItMayNotWait(long seed) {
+    void leaksNoCursorWhenAReadWouldBlock(long seed) {
         MemoryRowStore store = new MemoryRowStore();
         Workbench filling = new Workbench(store, Limits.DEFAULT);
         List<byte[]> sets = new ArrayList<>();

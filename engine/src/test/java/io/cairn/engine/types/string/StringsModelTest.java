@@ -188,7 +188,7 @@ public class StringsModelTest {
     }
 
     @Seeded
-    void loadsAndDrainsWhatWasThere(long seed) throws IOException {
+    void loadAndDrainRoundTrip(long seed) throws IOException {
         Random random = new Random(seed);
         RowStore store = openStore();
         try (Workbench bench = new Workbench(store, Limits.DEFAULT)) {

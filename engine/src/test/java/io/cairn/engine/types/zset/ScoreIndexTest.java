@@ -372,7 +372,7 @@ public class ScoreIndexTest {
     }
 
     @Seeded(runs = 4)
-    void goesBackWithTheCommand(long seed) {
+    void isRolledBackWithTheCommand(long seed) {
         Random random = new Random(seed);
         scores.clear();
         ordered.clear();

@@ -118,7 +118,7 @@ class PlanTest {
     }
 
     @Seeded(runs = 200)
-    void evensOutWhateverThereIs(long seed) {
+    void balancesRandomLoads(long seed) {
         Random random = new Random(seed);
         long[] loads = someLoads(random);
         int count = 2 + random.nextInt(8);

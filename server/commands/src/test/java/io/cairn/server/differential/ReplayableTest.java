@@ -36,7 +36,7 @@ final class ReplayableTest {
     Path directory;
 
     @Seeded(runs = 10, longRuns = 1000)
-    void whateverIsLoggedCanBeRunAgain(long seed) throws IOException {
+    void everyLoggedCommandCanBeReplayed(long seed) throws IOException {
         Random random = new Random(seed);
         AtomicLong clock = new AtomicLong(1_700_000_000_000L);
         List<CommandGenerator> generators = new ArrayList<>(Families.generators());

@@ -123,7 +123,7 @@ final class WaitersTest {
     }
 
     @Seeded(runs = 5, longRuns = 200)
-    void eachIsAnsweredOnce(long seed) throws Exception {
+    void eachClientIsAnsweredOnce(long seed) throws Exception {
         Random random = new Random(seed);
         List<Client> clients = new ArrayList<>();
         for (int i = 0; i < CLIENTS; i++) {

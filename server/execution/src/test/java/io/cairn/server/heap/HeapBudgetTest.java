@@ -190,7 +190,7 @@ class HeapBudgetTest {
 
     /** Clients take one to three times, in any order, and leave at any time: everybody is let in, none waits for ever. */
     @Seeded
-    void everybodyIsLetInInTheEnd(long seed) {
+    void everyRequestIsEventuallyGranted(long seed) {
         Random random = new Random(seed);
         List<Client> clients = new ArrayList<>();
         for (int i = 0; i < 200; i++) {

@@ -34,7 +34,7 @@ class RequestQueueTest {
 
     /** What came while the connection was held up, and what came otherwise, is one stream. */
     @Seeded(runs = 30)
-    void givesEveryRequestOnceAndInOrder(long seed) throws Exception {
+    void returnsEveryRequestOnceAndInOrder(long seed) throws Exception {
         Random random = new Random(seed);
         ByteArrayOutputStream stream = new ByteArrayOutputStream();
         Queue<byte[]> sent = new ArrayDeque<>();

@@ -180,7 +180,7 @@ class MessageReaderTest {
     }
 
     @Seeded(runs = 100)
-    void readsWhatIsWrittenInAnyPieces(long seed) throws NoBusException {
+    void readsWrittenMessagesInAnyChunking(long seed) throws NoBusException {
         Random random = new Random(seed);
         List<BusMessage> messages = new ArrayList<>();
         ByteBuffer stream = ByteBuffer.allocate(1 << 20);
@@ -202,7 +202,7 @@ class MessageReaderTest {
 
     /** Whatever arrives, the reader takes it, drops it, or says that this is no bus; and reads on after what it dropped. */
     @Seeded(runs = 300)
-    void survivesDamage(long seed) throws NoBusException {
+    void survivesCorruptInput(long seed) throws NoBusException {
         Random random = new Random(seed);
         byte[] bytes = MessageWriter.write(message(random)).array();
         for (int i = 1 + random.nextInt(4); i > 0; i--) {

@@ -182,7 +182,7 @@ class ClusterSimulationTest {
 
     /** Its primary works, but is not asked: the others' votes count. */
     @Seeded(runs = 5)
-    void aForcedFailoverTakesTheVotes(long seed) {
+    void forcedFailoverWinsAnElectionWithoutThePrimary(long seed) {
         SimulatedWorld world = peaceful(seed, 3, 4);
         SimulatedNode primary = world.nodes.get(0);
         SimulatedNode replica = world.nodes.get(3);
@@ -217,7 +217,7 @@ class ClusterSimulationTest {
 
     /** That it needs a moment to find the others is no partition. */
     @Seeded(runs = 5)
-    void aPrimaryThatStartsAgainServesAfterTwoSeconds(long seed) {
+    void restartedPrimaryServesAfterTwoSeconds(long seed) {
         SimulatedWorld world = peaceful(seed, 3, 3);
         SimulatedNode primary = world.nodes.get(0);
         world.nodes.get(1).stop(1_000);
@@ -232,7 +232,7 @@ class ClusterSimulationTest {
 
     /** As a container does. Clients ask any node for the addresses, also this one for its own. */
     @Seeded(runs = 5)
-    void aNodeThatComesBackElsewhereIsFound(long seed) {
+    void nodeThatRestartsAtAnotherAddressIsFound(long seed) {
         SimulatedWorld world = peaceful(seed, 3, 4);
         SimulatedNode primary = world.nodes.get(0);
         primary.crash();
@@ -244,7 +244,7 @@ class ClusterSimulationTest {
     }
 
     @Seeded(runs = 5)
-    void anAnnouncedAddressCanBeTakenBack(long seed) {
+    void announcedAddressCanBeWithdrawn(long seed) {
         SimulatedWorld world = peaceful(seed, 3, 3);
         SimulatedNode node = world.nodes.get(0);
         String seen = node.ip();
@@ -265,7 +265,7 @@ class ClusterSimulationTest {
 
     /** The others know that it is back before it has read its data. */
     @Seeded(runs = 5)
-    void aPrimaryThatReadsItsDataIsNotReplacedAtOnce(long seed) {
+    void loadingPrimaryIsNotReplacedImmediately(long seed) {
         SimulatedWorld world = peaceful(seed, 3, 4);
         SimulatedNode primary = world.nodes.get(0);
         primary.crash();
@@ -283,7 +283,7 @@ class ClusterSimulationTest {
 
     /** It hears of that before it has read its data. */
     @Seeded(runs = 5)
-    void keysOfASlotThatWasTakenMeanwhileAreDeleted(long seed) {
+    void keysOfASlotThatWasReassignedMeanwhileAreDeleted(long seed) {
         SimulatedWorld world = peaceful(seed, 3, 3);
         SimulatedNode former = world.nodes.get(0);
         SimulatedNode next = world.nodes.get(1);
@@ -302,7 +302,7 @@ class ClusterSimulationTest {
     }
 
     @Seeded(runs = 5)
-    void aPrimaryThatReadsItsDataForLongIsReplaced(long seed) {
+    void primaryThatLoadsTooLongIsReplaced(long seed) {
         SimulatedWorld world = peaceful(seed, 3, 4);
         SimulatedNode primary = world.nodes.get(0);
         primary.crash();
@@ -317,7 +317,7 @@ class ClusterSimulationTest {
 
     /** Its successor could not write yet. */
     @Seeded(runs = 5)
-    void aPrimaryMayComeBackWhileItsReplicaHasMuchToApply(long seed) {
+    void laggingReplicaDelaysItsElectionSoThePrimaryCanReturn(long seed) {
         for (boolean comesBack : new boolean[] {true, false}) {
             SimulatedWorld world = peaceful(seed, 3, 4);
             SimulatedNode primary = world.nodes.get(0);
@@ -344,7 +344,7 @@ class ClusterSimulationTest {
 
     /** No majority is left that could vote. */
     @Seeded(runs = 5)
-    void aTakeoverAsksNobody(long seed) {
+    void takeoverNeedsNoVotes(long seed) {
         SimulatedWorld world = peaceful(seed, 3, 6);
         for (int i = 0; i < 3; i++) {
             world.nodes.get(i).crash();
@@ -367,7 +367,7 @@ class ClusterSimulationTest {
     }
 
     @Seeded(runs = 5)
-    void aPrimaryWithoutReplicasGetsOneOfAnother(long seed) {
+    void replicaMigratesToAnOrphanedPrimary(long seed) {
         SimulatedWorld world = peaceful(seed, 3, 7); // the first has two replicas: nodes 3 and 6
         world.nodes.get(4).crash();
         world.run(30_000, () -> {});
@@ -383,7 +383,7 @@ class ClusterSimulationTest {
 
     /** Its replica has not heard that slots came, and has their keys. */
     @Seeded(runs = 5)
-    void aReplicaTakesAlsoTheSlotsThatCameLast(long seed) {
+    void promotedReplicaAlsoOwnsRecentlyImportedSlots(long seed) {
         SimulatedWorld world = peaceful(seed, 3, 6);
         SimulatedNode source = world.nodes.get(0);
         SimulatedNode target = world.nodes.get(1);
@@ -474,7 +474,7 @@ class ClusterSimulationTest {
 
     /** Such a node has no slots and no address, so it is never marked as failed. */
     @Seeded(runs = 5)
-    void aTargetThatIsAnotherNodeNowCanBeForgotten(long seed) {
+    void targetThatWasResetCanBeForgotten(long seed) {
         SimulatedWorld world = peaceful(seed, 3, 4);
         SimulatedNode source = world.nodes.get(0);
         SimulatedNode target = world.nodes.get(3);
@@ -522,7 +522,7 @@ class ClusterSimulationTest {
 
     /** After a crash they would be missing, instead of being asked for where they are; in an empty slot they may be new there. */
     @Seeded(runs = 5)
-    void aSlotIsMarkedOnDiskBeforeItsKeysLeave(long seed) {
+    void slotIsMarkedOnDiskBeforeItsKeysMigrate(long seed) {
         SimulatedWorld world = peaceful(seed, 3, 3);
         SimulatedNode source = world.nodes.get(0);
         SimulatedNode target = world.nodes.get(1);

@@ -203,7 +203,7 @@ class SynchronousSimulationTest {
     }
 
     @Seeded(runs = 2)
-    void aPrimaryResumesAfterItsShardWasFencedInVain(long seed) {
+    void aPrimaryResumesAfterFencingWithoutAFailover(long seed) {
         create(new Random(seed), 2, 1);
         Report before = node(6).report();
         node(0).crash();

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that, however the journal is corrupted, startup recovers a consistent state from the last flush or later. */
-class DamagedJournalTest {
+class CorruptJournalTest {
     private static final byte[] LAST = {0};
     private static final int ROUNDS = 30;
 
@@ -29,7 +29,7 @@ class DamagedJournalTest {
     Path directory;
 
     @Seeded(runs = 3, longRuns = 100)
-    void findsTheRowsOfOneMoment(long seed) throws IOException {
+    void recoversAConsistentPrefixOfTheWrites(long seed) throws IOException {
         Random random = new Random(seed);
         int last = 0;
         int flushed = 0;

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
  * Corrupts valid streams in every way. The checksum must detect all corruption, and without a checksum the worst
  * outcome must be a rejection.
  */
-class RdbDamageTest {
+class RdbCorruptionTest {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private static final long MEGABYTE = 1 << 20;
 
