@@ -1,6 +1,5 @@
 package io.cairn.server.stats;
 
-import io.cairn.server.command.TextBytes;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -52,7 +51,7 @@ public final class CommandLog {
         List<byte[]> kept = new ArrayList<>();
         for (int i = 0; i < args.length && i < MAX_ARGS; i++) {
             boolean isLast = i == MAX_ARGS - 1 && args.length > MAX_ARGS;
-            kept.add(isLast ? TextBytes.ascii("... (" + (args.length - i) + " more arguments)") : clipped(args[i]));
+            kept.add(isLast ? text("... (" + (args.length - i) + " more arguments)") : clipped(args[i]));
         }
         String name = clientName.substring(0, Math.min(clientName.length(), MAX_NAME_CHARS));
         newestFirst.addFirst(new Entry(nextId++, nowMillis / 1000, taken, kept, address, name));
@@ -69,10 +68,14 @@ public final class CommandLog {
         if (arg.length <= MAX_ARG_BYTES) {
             return arg;
         }
-        byte[] more = TextBytes.ascii("... (" + (arg.length - MAX_ARG_BYTES) + " more bytes)");
+        byte[] more = text("... (" + (arg.length - MAX_ARG_BYTES) + " more bytes)");
         byte[] clipped = Arrays.copyOf(arg, MAX_ARG_BYTES + more.length);
         System.arraycopy(more, 0, clipped, MAX_ARG_BYTES, more.length);
         return clipped;
+    }
+
+    private static byte[] text(String text) {
+        return text.getBytes(java.nio.charset.StandardCharsets.US_ASCII);
     }
 
     /** Number of entries. */
