@@ -21,12 +21,15 @@
 
   <!-- Each module depends only on modules that are listed before it. -->
   <modules>
+    <module>wal/test-support</module>
     <module>wal</module>
     <module>engine</module>
+    <module>engine/test-support</module>
     <module>snapshot</module>
     <module>replication</module>
     <module>server</module>
     <module>bench</module>
+    <module>bench/checks</module>
   </modules>
 
   <properties>
@@ -70,6 +73,9 @@
       records, reuses buffers, and does not wait for Netty writes.
     -->
     <cairn.errorprone.off>-Xep:ArrayRecordComponent:OFF -Xep:AssignmentExpression:OFF -Xep:ByteBufferBackingArray:OFF -Xep:EnumOrdinal:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF -Xep:JavaLangClash:OFF -Xep:LabelledBreakTarget:OFF -Xep:MissingSummary:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:OperatorPrecedence:OFF -Xep:PatternMatchingInstanceof:OFF -Xep:StringSplitter:OFF -Xep:UnnecessaryParentheses:OFF</cairn.errorprone.off>
+    <cairn.nullaway>ERROR</cairn.nullaway>
+    <!-- Whether the test-support modules skip compilation. -->
+    <cairn.support.skip>false</cairn.support.skip>
 
     <!-- Test JVMs. argLine is filled by JaCoCo when it runs; cairn.*.jdk by the profiles that know the JDK. -->
     <argLine/>
@@ -129,13 +135,6 @@
       </dependency>
       <dependency>
         <groupId>io.cairn</groupId>
-        <artifactId>wal</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.cairn</groupId>
         <artifactId>engine</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -153,22 +152,8 @@
       </dependency>
       <dependency>
         <groupId>io.cairn</groupId>
-        <artifactId>snapshot</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.cairn</groupId>
         <artifactId>replication</artifactId>
         <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.cairn</groupId>
-        <artifactId>replication</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
       </dependency>
       <dependency>
         <groupId>io.cairn</groupId>
@@ -184,20 +169,6 @@
         <groupId>io.cairn</groupId>
         <artifactId>server-tls</artifactId>
         <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.cairn</groupId>
-        <artifactId>server-tls</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.cairn</groupId>
-        <artifactId>server-integration</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
       </dependency>
       <dependency>
         <groupId>io.cairn</groupId>
@@ -223,7 +194,22 @@
       </dependency>
       <dependency>
         <groupId>io.cairn</groupId>
-        <artifactId>server-services</artifactId>
+        <artifactId>server-migration</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.cairn</groupId>
+        <artifactId>server-persistence</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.cairn</groupId>
+        <artifactId>server-replication</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.cairn</groupId>
+        <artifactId>server-monitoring</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -244,6 +230,26 @@
       <dependency>
         <groupId>io.cairn</groupId>
         <artifactId>cairn-junit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.cairn</groupId>
+        <artifactId>bench</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.cairn</groupId>
+        <artifactId>test-support</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.cairn</groupId>
+        <artifactId>engine-test-support</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.cairn</groupId>
+        <artifactId>server-test-support</artifactId>
         <version>${project.version}</version>
       </dependency>
 
@@ -619,7 +625,7 @@
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:NullAway:ERROR ${cairn.errorprone.off} -XepOpt:NullAway:OnlyNullMarked=true</arg>
+            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:NullAway:${cairn.nullaway} ${cairn.errorprone.off} -XepOpt:NullAway:OnlyNullMarked=true</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>
@@ -869,9 +875,12 @@ java.util.Date#&lt;init&gt;()
       </build>
     </profile>
 
-    <!-- The launchers add this to quick: tests are not compiled, and the shared test jars stay empty. -->
+    <!-- The launchers add this to quick: tests and test support are not compiled, and their jars stay empty. -->
     <profile>
       <id>jar</id>
+      <properties>
+        <cairn.support.skip>true</cairn.support.skip>
+      </properties>
       <build>
         <plugins>
           <plugin>

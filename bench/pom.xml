@@ -12,7 +12,7 @@
 
   <artifactId>bench</artifactId>
   <name>Cairn :: bench</name>
-  <description>Micro-benchmarks, the benchmark runner, and the tests that check all modules.</description>
+  <description>Micro-benchmarks, the benchmark runner, and the generator of the reference pages.</description>
 
   <dependencies>
     <dependency>
@@ -47,43 +47,7 @@
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>wal</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.cairn</groupId>
-      <artifactId>engine</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.cairn</groupId>
-      <artifactId>snapshot</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.cairn</groupId>
-      <artifactId>replication</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.cairn</groupId>
-      <artifactId>server-tls</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.cairn</groupId>
-      <artifactId>server-integration</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
+      <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -128,7 +92,7 @@
               <goal>shade</goal>
             </goals>
             <configuration>
-              <!-- Keep the module's plain jar too, because bench depends on it. -->
+              <!-- Keep the module's plain jar too, because the checks depend on it. -->
               <outputFile>${project.build.directory}/cairn-bench.jar</outputFile>
               <transformers>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">

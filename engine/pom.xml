@@ -33,8 +33,7 @@
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>wal</artifactId>
-      <type>test-jar</type>
+      <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -73,7 +72,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Fakes and simulations are reused by the tests of later modules. -->
+      <!-- Exports fixtures such as TestClock. In a module of their own, they would form a cycle with this one. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

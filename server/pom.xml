@@ -21,14 +21,18 @@
     <module>config</module>
     <module>tls</module>
     <module>commands</module>
-    <module>cluster</module>
     <module>execution</module>
-    <module>services</module>
+    <module>cluster</module>
+    <module>migration</module>
+    <module>persistence</module>
+    <module>replication</module>
+    <module>monitoring</module>
     <module>backup</module>
     <module>app</module>
     <module>embedded</module>
     <module>junit</module>
     <module>example</module>
+    <module>test-support</module>
     <module>integration</module>
   </modules>
 </project>

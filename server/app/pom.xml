@@ -45,15 +45,27 @@
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>server-cluster</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.cairn</groupId>
       <artifactId>server-execution</artifactId>
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>server-services</artifactId>
+      <artifactId>server-cluster</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>server-migration</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>server-persistence</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>server-replication</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>server-monitoring</artifactId>
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
@@ -77,8 +89,7 @@
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>wal</artifactId>
-      <type>test-jar</type>
+      <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -12,9 +12,13 @@
 
   <artifactId>server-cluster</artifactId>
   <name>Cairn :: server :: cluster</name>
-  <description>The state machine of a cluster node and the messages of the cluster bus.</description>
+  <description>Redis Cluster: the state machine of a node, the cluster bus, request routing and atomic slot migration.</description>
 
   <dependencies>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>wal</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
       <artifactId>engine</artifactId>
@@ -25,7 +29,23 @@
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
+      <artifactId>server-config</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>server-tls</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
       <artifactId>server-commands</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>server-execution</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-all</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -33,7 +53,12 @@
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>wal</artifactId>
+      <artifactId>test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>engine</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

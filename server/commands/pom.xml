@@ -33,8 +33,7 @@
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>wal</artifactId>
-      <type>test-jar</type>
+      <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -46,7 +45,7 @@
 
   <build>
     <plugins>
-      <!-- The integration tests reuse fakes of this module. -->
+      <!-- Exports the command generators. In a module of their own, they would form a cycle with this one. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

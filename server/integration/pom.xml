@@ -32,8 +32,7 @@
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>wal</artifactId>
-      <type>test-jar</type>
+      <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -44,20 +43,18 @@
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>snapshot</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.cairn</groupId>
-      <artifactId>server-tls</artifactId>
-      <type>test-jar</type>
+      <artifactId>engine-test-support</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
       <artifactId>server-commands</artifactId>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>server-test-support</artifactId>
       <scope>test</scope>
     </dependency>
     <!-- For its bundled Redis 6.2. -->
@@ -90,18 +87,6 @@
 
   <build>
     <plugins>
-      <!-- The tests of bench reuse the in-process server and its client. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
       <!-- The tests with the tag "production" run here, with the JVM options of the launcher. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -55,7 +55,8 @@ public final class Main {
         System.exit(commandLine().execute(args));
     }
 
-    static CommandLine commandLine() {
+    /** Returns the parser for all subcommands. */
+    public static CommandLine commandLine() {
         CommandLine line = new CommandLine(new Main());
         // Everything after "jmh" is for JMH.
         line.addSubcommand(new CommandLine(new JmhCommand()).setUnmatchedOptionsArePositionalParams(true));

@@ -1,7 +1,7 @@
 package io.cairn.engine;
 
 import io.cairn.engine.directory.ActiveGeneration;
-import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.wal.PeriodicTask;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;

@@ -3,8 +3,8 @@
  * (WAL).
  *
  * <p>{@link io.cairn.engine.Engine} is the central type. It opens and recovers a data directory, and provides the
- * context in which {@link io.cairn.engine.keyspace.CommandBatch}es run and commit (WAL first, rows second, reply last).
- * The engine knows nothing about sockets or the meaning of commands.
+ * context in which {@link io.cairn.engine.keyspace.batch.CommandBatch}es run and commit (WAL first, rows second, reply
+ * last). The engine knows nothing about sockets or the meaning of commands.
  *
  * <p>The subpackages, from the bottom up: {@code rows} stores ordered rows, {@code keyspace} commits batches,
  * {@code types} implements the value types, {@code replay} applies the WAL, {@code directory} manages the files,

@@ -7,15 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Step;
-import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.maintenance.ReplacedData;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.wal.LocalFiles;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.WalOptions;
-import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

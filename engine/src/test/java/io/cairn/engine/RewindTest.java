@@ -6,14 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
-import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.cairn.engine;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.types.string.Strings;
 import java.util.Arrays;

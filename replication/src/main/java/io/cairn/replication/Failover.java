@@ -1,7 +1,7 @@
 package io.cairn.replication;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.keyspace.CommittedOffset;
+import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.replica.TakeOverListener;

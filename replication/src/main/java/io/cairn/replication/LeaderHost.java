@@ -1,8 +1,8 @@
 package io.cairn.replication;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.engine.keyspace.CommittedOffset;
+import io.cairn.engine.keyspace.ack.CommittedOffset;
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.quorum.Address;
 import io.cairn.replication.quorum.Leader;

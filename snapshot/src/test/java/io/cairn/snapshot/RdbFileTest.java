@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.snapshot.rdb.CorruptRdbException;
-import io.cairn.snapshot.rdb.Dump;
-import io.cairn.snapshot.rdb.RandomDump;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
+import io.cairn.testing.dataset.Dump;
+import io.cairn.testing.dataset.RandomDump;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

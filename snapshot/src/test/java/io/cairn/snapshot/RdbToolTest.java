@@ -3,10 +3,10 @@ package io.cairn.snapshot;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.snapshot.rdb.Dump;
-import io.cairn.snapshot.rdb.RandomDump;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
+import io.cairn.testing.dataset.Dump;
+import io.cairn.testing.dataset.RandomDump;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

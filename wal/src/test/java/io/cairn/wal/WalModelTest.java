@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import io.cairn.wal.simulation.SimulatedCrash;
 import io.cairn.wal.simulation.SimulatedDirectory;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.cairn.bench.micro;
 
 import io.cairn.bench.process.Scratch;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.wal.FsDirectory;
 import io.cairn.wal.Wal;

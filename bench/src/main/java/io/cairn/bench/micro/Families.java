@@ -3,8 +3,8 @@ package io.cairn.bench.micro;
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.bench.process.Scratch;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.types.hash.HashEdit;
 import io.cairn.engine.types.hash.Hashes;
 import io.cairn.engine.types.list.Lists;

@@ -20,10 +20,11 @@ import java.util.stream.Collectors;
  *
  * <p><i>Immutable.</i>
  */
-final class Pages {
+public final class Pages {
     private Pages() {}
 
-    static Map<String, String> all() throws IOException {
+    /** Returns the text that each page should have. */
+    public static Map<String, String> all() throws IOException {
         Map<String, String> pages = new LinkedHashMap<>();
         pages.put("conf/cairn.conf", ConfigurationPage.of(Directives.ALL));
         List<Command> commands = commands();

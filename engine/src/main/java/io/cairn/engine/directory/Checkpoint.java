@@ -1,9 +1,9 @@
 package io.cairn.engine.directory;
 
 import io.cairn.engine.entry.EntrySink;
-import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;

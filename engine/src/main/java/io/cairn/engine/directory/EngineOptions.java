@@ -1,7 +1,7 @@
 package io.cairn.engine.directory;
 
-import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.WalOptions;

@@ -1,10 +1,10 @@
 package io.cairn.engine.directory;
 
-import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.engine.keyspace.Divergence;
-import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.keyspace.Step;
-import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Divergence;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;

@@ -1,7 +1,7 @@
 package io.cairn.engine.directory;
 
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.JoinedCursor;

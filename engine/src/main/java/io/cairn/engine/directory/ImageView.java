@@ -2,7 +2,7 @@ package io.cairn.engine.directory;
 
 import static io.cairn.engine.types.element.CheckedRows.require;
 
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;

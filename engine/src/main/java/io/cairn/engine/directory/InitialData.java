@@ -1,7 +1,7 @@
 package io.cairn.engine.directory;
 
 import io.cairn.engine.entry.EntrySink;
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import java.io.IOException;
 
 /**

@@ -1,6 +1,6 @@
 package io.cairn.engine.directory;
 
-import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.replay.LogTail;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.wal.LocalFiles;

@@ -1,8 +1,8 @@
 package io.cairn.engine.directory;
 
-import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.keyspace.Step;
-import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.wal.LocalFiles;
 import java.io.Closeable;
 import java.io.IOException;

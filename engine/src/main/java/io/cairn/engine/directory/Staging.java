@@ -1,9 +1,9 @@
 package io.cairn.engine.directory;
 
 import io.cairn.engine.entry.EntrySink;
-import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;

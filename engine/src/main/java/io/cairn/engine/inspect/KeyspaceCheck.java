@@ -1,9 +1,9 @@
 package io.cairn.engine.inspect;
 
-import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;

@@ -1,7 +1,7 @@
 package io.cairn.engine.inspect;
 
-import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;

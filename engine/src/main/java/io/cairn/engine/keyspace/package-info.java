@@ -1,11 +1,8 @@
 /**
- * The keyspace of one generation and the batches that change it: overlays of uncommitted rows, key locks and the commit
- * path.
+ * Keys and their meta rows: hashes, cluster slots, encodings and the limits of the packed encodings.
  *
- * <p>Commands and value types operate on a {@link io.cairn.engine.keyspace.CommandBatch}.
- * {@link io.cairn.engine.keyspace.Keyspace} ties rows to WAL offsets, and
- * {@link io.cairn.engine.keyspace.EngineContext} holds the state that survives when a full resync replaces the
- * keyspace.
+ * <p>The subpackages build on these. {@code state} has the committed data, and {@code batch} reads and changes it,
+ * using {@code lock}, {@code event} and {@code ack}. Start at {@link io.cairn.engine.keyspace.batch.CommandBatch}.
  */
 @NullMarked
 package io.cairn.engine.keyspace;

@@ -1,12 +1,12 @@
 package io.cairn.engine.maintenance;
 
-import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.RowPrefetcher;
-import io.cairn.engine.keyspace.Step;
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;

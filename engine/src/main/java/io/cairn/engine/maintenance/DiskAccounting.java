@@ -1,12 +1,12 @@
 package io.cairn.engine.maintenance;
 
 import io.cairn.engine.directory.DataDirectory;
-import io.cairn.engine.keyspace.AccessTable;
-import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.keyspace.LiveSize;
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.AccessTable;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.LiveSize;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MemoryPool;

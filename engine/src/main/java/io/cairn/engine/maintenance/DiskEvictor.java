@@ -1,13 +1,13 @@
 package io.cairn.engine.maintenance;
 
 import io.cairn.engine.directory.DataDirectory;
-import io.cairn.engine.keyspace.AccessTable;
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.keyspace.LiveSize;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.RowPrefetcher;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
+import io.cairn.engine.keyspace.state.AccessTable;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.LiveSize;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.ReadOptions;

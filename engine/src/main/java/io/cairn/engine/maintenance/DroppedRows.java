@@ -1,10 +1,10 @@
 package io.cairn.engine.maintenance;
 
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.keyspace.LiveSize;
-import io.cairn.engine.keyspace.RowPrefetcher;
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.LiveSize;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;

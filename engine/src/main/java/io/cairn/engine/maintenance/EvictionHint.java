@@ -1,6 +1,6 @@
 package io.cairn.engine.maintenance;
 
-import io.cairn.engine.keyspace.AccessTable;
+import io.cairn.engine.keyspace.state.AccessTable;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;

@@ -1,8 +1,8 @@
 package io.cairn.engine.maintenance;
 
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.Refusal;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;

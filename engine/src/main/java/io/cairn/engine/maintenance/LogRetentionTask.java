@@ -2,9 +2,9 @@ package io.cairn.engine.maintenance;
 
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.Threads;
 import io.cairn.wal.Wal;

@@ -1,6 +1,6 @@
 package io.cairn.engine.maintenance;
 
-import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.Threads;

@@ -1,11 +1,11 @@
 package io.cairn.engine.maintenance;
 
-import io.cairn.engine.keyspace.AccessTable;
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.keyspace.LiveSize;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.RowSizes;
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.state.AccessTable;
+import io.cairn.engine.keyspace.state.LiveSize;
+import io.cairn.engine.keyspace.state.RowSizes;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;

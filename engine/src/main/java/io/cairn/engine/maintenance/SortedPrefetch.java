@@ -1,6 +1,6 @@
 package io.cairn.engine.maintenance;
 
-import io.cairn.engine.keyspace.RowPrefetcher;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.rows.DiskReads;
 import java.util.ArrayList;
 import java.util.List;

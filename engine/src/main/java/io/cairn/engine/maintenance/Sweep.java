@@ -1,10 +1,10 @@
 package io.cairn.engine.maintenance;
 
-import io.cairn.engine.keyspace.AccessTable;
-import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.state.AccessTable;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.MetaKey;

@@ -1,7 +1,7 @@
 package io.cairn.engine.maintenance;
 
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.PeriodicTask;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.cairn.engine.recovery;
 
-import io.cairn.engine.keyspace.AppliedState;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.KeySlot;
-import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.JoinedCursor;

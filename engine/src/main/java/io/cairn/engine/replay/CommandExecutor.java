@@ -1,7 +1,7 @@
 package io.cairn.engine.replay;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.DryRun;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.DryRun;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.cairn.engine.replay;
 
-import io.cairn.engine.keyspace.SlotControlRecord;
+import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.engine.resp.ProtocolException;
 
 /**

@@ -1,8 +1,8 @@
 package io.cairn.engine.replay;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestTooLargeException;
 import io.cairn.wal.RecordClock;

@@ -1,7 +1,7 @@
 package io.cairn.engine.replay;
 
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.StorageException;
 import java.nio.ByteBuffer;
 import java.util.function.BooleanSupplier;

@@ -1,11 +1,11 @@
 package io.cairn.engine.replay;
 
-import io.cairn.engine.keyspace.BatchTooLargeException;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
-import io.cairn.engine.keyspace.Divergence;
-import io.cairn.engine.keyspace.RowPrefetcher;
-import io.cairn.engine.keyspace.SlotControlRecord;
+import io.cairn.engine.keyspace.batch.BatchTooLargeException;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
+import io.cairn.engine.keyspace.batch.SlotControlRecord;
+import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.resp.RequestTooLargeException;

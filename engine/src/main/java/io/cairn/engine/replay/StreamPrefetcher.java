@@ -1,9 +1,9 @@
 package io.cairn.engine.replay;
 
-import io.cairn.engine.keyspace.DryRun;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Prefetch;
-import io.cairn.engine.keyspace.RowPrefetcher;
+import io.cairn.engine.keyspace.batch.DryRun;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.Prefetch;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.DiskReads;

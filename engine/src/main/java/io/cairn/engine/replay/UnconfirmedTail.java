@@ -1,8 +1,8 @@
 package io.cairn.engine.replay;
 
-import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.ack.CommittedOffset;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.wal.Wal;
 import java.io.IOException;

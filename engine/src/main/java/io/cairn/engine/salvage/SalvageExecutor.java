@@ -1,7 +1,7 @@
 package io.cairn.engine.salvage;
 
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.replay.CommandExecutor;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.cairn.engine.types;
 
-import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.types.element.ElementRows;

@@ -2,7 +2,7 @@ package io.cairn.engine.types;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FunctionLibrary;
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;

@@ -1,6 +1,6 @@
 package io.cairn.engine.types;
 
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.FieldTimes;

@@ -1,7 +1,7 @@
 package io.cairn.engine.types;
 
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.zset.ScoreRows;

@@ -2,9 +2,9 @@ package io.cairn.engine.types;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.element.BatchElements;

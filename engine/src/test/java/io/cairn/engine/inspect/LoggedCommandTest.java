@@ -3,11 +3,11 @@ package io.cairn.engine.inspect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.Seeded;
 import io.cairn.wal.FsDirectory;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalCursor;
 import io.cairn.wal.WalOptions;
-import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

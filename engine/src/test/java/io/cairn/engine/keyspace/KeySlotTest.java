@@ -2,7 +2,7 @@ package io.cairn.engine.keyspace;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Random;

@@ -3,7 +3,7 @@ package io.cairn.engine.maintenance;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.cairn.engine.keyspace.AccessTable;
+import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.rows.UsageClock;
 import java.io.IOException;
 import java.nio.file.Files;

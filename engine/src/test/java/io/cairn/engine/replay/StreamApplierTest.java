@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Encoding;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.LogIdentity;

@@ -24,7 +24,7 @@ import io.cairn.engine.types.set.Sets;
 import io.cairn.engine.types.zset.ScoredCursor;
 import io.cairn.engine.types.zset.SortedSetEdit;
 import io.cairn.engine.types.zset.SortedSets;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.cairn.engine.types;
 
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
@@ -32,6 +34,15 @@ public final class ReluctantStore implements RowStore {
         this.store = store;
         this.random = random;
         this.oneIn = oneIn;
+    }
+
+    /** Wraps the store of a running engine, so that it refuses one read or movement in {@code oneIn}. */
+    public static void install(EngineContext context, Random random, int oneIn) {
+        context.exclusively(() -> {
+            Keyspace current = context.keyspace();
+            context.keyspace(
+                    new Keyspace(new ReluctantStore(current.store(), random, oneIn), current.wal(), current.state()));
+        });
     }
 
     /** Cursors that somebody has not closed: each would keep memory and files of the store until its end. */

@@ -1,6 +1,6 @@
 package io.cairn.replication.primary;
 
-import io.cairn.engine.keyspace.ReadProbes;
+import io.cairn.engine.keyspace.ack.ReadProbes;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.quorum.Eligibility;

@@ -1,7 +1,7 @@
 package io.cairn.replication.primary;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.replay.UnconfirmedTail;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.replication.peer.Capabilities;

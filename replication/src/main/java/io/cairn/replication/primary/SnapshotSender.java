@@ -3,7 +3,7 @@ package io.cairn.replication.primary;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.KeyRange;
 import io.cairn.engine.directory.KeyScan;
-import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.replication.peer.ChunkedSnapshot;
 import io.cairn.replication.peer.SyncProgress;
 import io.cairn.snapshot.chunk.Chunk;

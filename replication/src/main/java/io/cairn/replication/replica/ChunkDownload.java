@@ -2,7 +2,7 @@ package io.cairn.replication.replica;
 
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
-import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.replication.peer.ChunkedSnapshot;

@@ -1,7 +1,7 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.wal.time.Clock;

@@ -1,7 +1,7 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.replay.StreamApplier;
 import io.cairn.wal.Wal;
 import java.io.IOException;

@@ -10,13 +10,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
+import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.wal.Pin;
-import io.cairn.wal.simulation.TestClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.cairn.replication.primary;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.engine.TestClock;
 import io.cairn.replication.peer.ReplicationSettings;
-import io.cairn.wal.simulation.TestClock;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 

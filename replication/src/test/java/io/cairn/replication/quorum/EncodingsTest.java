@@ -3,7 +3,7 @@ package io.cairn.replication.quorum;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.util.Random;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;

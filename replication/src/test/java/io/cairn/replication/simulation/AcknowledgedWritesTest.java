@@ -3,8 +3,8 @@ package io.cairn.replication.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.CommittedOffset;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.engine.keyspace.ack.CommittedOffset;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.history.RegisterHistory;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.Report;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.history.RegisterHistory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

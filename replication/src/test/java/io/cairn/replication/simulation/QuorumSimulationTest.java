@@ -12,7 +12,7 @@ import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.Report;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.Seeded;
 import io.cairn.wal.LogIdentity;
-import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

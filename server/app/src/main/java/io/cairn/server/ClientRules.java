@@ -1,8 +1,8 @@
 package io.cairn.server;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.CommittedOffset;
+import io.cairn.engine.keyspace.ack.CommittedOffset;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.maintenance.Janitor;
 import io.cairn.server.acl.Account;

@@ -1,8 +1,8 @@
 package io.cairn.server;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.keyspace.AccessTable;
-import io.cairn.engine.keyspace.LiveSize;
+import io.cairn.engine.keyspace.state.AccessTable;
+import io.cairn.engine.keyspace.state.LiveSize;
 import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.service.ClusterService;
 import io.cairn.server.config.ClusterDirectives;

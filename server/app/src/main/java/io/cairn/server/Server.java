@@ -2,7 +2,7 @@ package io.cairn.server;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.replication.Replication;
 import io.cairn.server.acl.Users;

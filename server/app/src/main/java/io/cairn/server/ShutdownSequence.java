@@ -1,6 +1,6 @@
 package io.cairn.server;
 
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.server.cluster.client.Succession;
 import io.cairn.server.cluster.service.ClusterService;
 import io.cairn.server.command.CommandException;

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
-import io.cairn.server.support.JavaCommand;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.FreePort;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.server.JavaCommand;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

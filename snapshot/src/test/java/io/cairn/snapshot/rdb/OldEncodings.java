@@ -7,6 +7,7 @@ import static io.cairn.snapshot.rdb.RdbBytes.rdb;
 import static io.cairn.snapshot.rdb.RdbBytes.ziplist;
 
 import io.cairn.engine.entry.ValueType;
+import io.cairn.testing.dataset.Dump;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,9 +2,10 @@ package io.cairn.snapshot.rdb;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.snapshot.peer.Peers;
-import io.cairn.snapshot.peer.RedisProcess;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.dataset.Dump;
+import io.cairn.testing.dataset.Peers;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

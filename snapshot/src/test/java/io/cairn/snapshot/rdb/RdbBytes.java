@@ -1,5 +1,6 @@
 package io.cairn.snapshot.rdb;
 
+import io.cairn.testing.dataset.Dump;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,9 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import com.sun.management.ThreadMXBean;
 import io.cairn.snapshot.digest.DumpDigest;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.dataset.Dump;
+import io.cairn.testing.dataset.RandomDump;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;

@@ -3,6 +3,7 @@ package io.cairn.snapshot.rdb;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.engine.entry.ValueType;
+import io.cairn.testing.dataset.Dump;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,5 @@
 /**
- * Test doubles for the environment of a WAL, shared with the tests of other modules: a directory that simulates power
- * losses, torn writes and a full disk, and tests that run with a printed seed.
+ * A directory for tests of the WAL that simulates power losses, torn writes and a full disk.
  */
 @NullMarked
 package io.cairn.wal.simulation;

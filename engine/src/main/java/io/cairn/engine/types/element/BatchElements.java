@@ -1,7 +1,7 @@
 package io.cairn.engine.types.element;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.NewRows;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.NewRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;

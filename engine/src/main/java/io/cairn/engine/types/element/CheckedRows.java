@@ -1,6 +1,6 @@
 package io.cairn.engine.types.element;
 
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;

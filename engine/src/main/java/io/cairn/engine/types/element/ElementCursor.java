@@ -1,7 +1,7 @@
 package io.cairn.engine.types.element;
 
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.RowCursor;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.cairn.engine.types.element;
 
-import io.cairn.engine.keyspace.HeapReservation;
 import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;

@@ -1,10 +1,10 @@
 package io.cairn.engine.types.hash;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.FieldTimes;

@@ -1,7 +1,7 @@
 package io.cairn.engine.types.set;
 
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.element.ElementRows;

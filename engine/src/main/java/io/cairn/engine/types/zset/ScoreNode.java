@@ -1,6 +1,6 @@
 package io.cairn.engine.types.zset;
 
-import io.cairn.engine.keyspace.RowEdit;
+import io.cairn.engine.keyspace.batch.RowEdit;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

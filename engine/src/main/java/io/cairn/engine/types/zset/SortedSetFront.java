@@ -1,7 +1,7 @@
 package io.cairn.engine.types.zset;
 
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.element.Scored;
 import java.util.ArrayList;

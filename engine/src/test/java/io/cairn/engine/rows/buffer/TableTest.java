@@ -13,7 +13,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.WouldBlockException;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -14,7 +14,7 @@ import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStoreContract;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;

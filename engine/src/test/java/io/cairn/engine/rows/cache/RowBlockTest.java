@@ -3,7 +3,7 @@ package io.cairn.engine.rows.cache;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;

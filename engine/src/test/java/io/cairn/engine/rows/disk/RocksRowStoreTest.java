@@ -19,7 +19,7 @@ import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.rocks.RocksOptions;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

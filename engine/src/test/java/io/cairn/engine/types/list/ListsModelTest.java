@@ -15,7 +15,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.types.CollectionModelTest;
 import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.CollectionLoader;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -20,7 +20,7 @@ import io.cairn.engine.types.element.Element;
 import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.element.MemberSet;
 import io.cairn.engine.types.element.Packed;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.element.MemberSet;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

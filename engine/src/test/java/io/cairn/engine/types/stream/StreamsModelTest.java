@@ -19,7 +19,7 @@ import io.cairn.engine.types.StoredValues;
 import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.BatchElements;
 import io.cairn.engine.types.element.Packed;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

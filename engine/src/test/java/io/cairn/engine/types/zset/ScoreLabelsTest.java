@@ -18,7 +18,7 @@ import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.CollectionLoader;
 import io.cairn.engine.types.element.LexRange;
 import io.cairn.engine.types.element.LongMemberKey;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

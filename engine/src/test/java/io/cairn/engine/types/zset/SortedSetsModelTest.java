@@ -21,7 +21,7 @@ import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.LexRange;
 import io.cairn.engine.types.element.ScoreRange;
 import io.cairn.engine.types.element.Scored;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package io.cairn.server.inspect;
 
 import io.cairn.engine.inspect.LoggedCommand;
-import io.cairn.engine.keyspace.SlotControlRecord;
+import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Glob;
 import io.cairn.server.command.KeySpec;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.rebalance.Plan.Move;
 import io.cairn.server.rebalance.Plan.Node;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -3,7 +3,7 @@ package io.cairn.server.backup;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.wal.CorruptLogException;
 import io.cairn.wal.FsDirectory;
 import io.cairn.wal.LocalFiles;

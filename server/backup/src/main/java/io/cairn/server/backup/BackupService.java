@@ -1,7 +1,7 @@
 package io.cairn.server.backup;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;

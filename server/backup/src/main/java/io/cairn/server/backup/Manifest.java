@@ -1,7 +1,7 @@
 package io.cairn.server.backup;
 
 import io.cairn.engine.directory.Checkpoint;
-import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.wal.LogIdentity;
 import java.io.IOException;
 import java.time.Instant;

@@ -5,7 +5,7 @@ import static io.cairn.server.command.TextBytes.ascii;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.Configuration;

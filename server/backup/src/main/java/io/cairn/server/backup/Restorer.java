@@ -3,9 +3,9 @@ package io.cairn.server.backup;
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Divergence;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.LogCommands;

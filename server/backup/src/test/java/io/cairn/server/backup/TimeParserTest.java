@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;

@@ -1,10 +1,10 @@
 package io.cairn.server.command;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Event;
-import io.cairn.engine.keyspace.HeapReservation;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.HeapReservation;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.resp.RequestDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -1,6 +1,6 @@
 package io.cairn.server.command;
 
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 
 /**
  * Determines whether a particular call of a command may write. A script can declare this in its flags.

@@ -1,6 +1,6 @@
 package io.cairn.server.command;
 
-import io.cairn.engine.keyspace.HeapReservation;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -3,8 +3,8 @@ package io.cairn.server.command;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.wal.time.Clock;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -7,7 +7,7 @@ import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Doubles;
 import io.cairn.server.command.Flag;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

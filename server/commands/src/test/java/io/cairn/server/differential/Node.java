@@ -1,12 +1,12 @@
 package io.cairn.server.differential;
 
-import io.cairn.engine.keyspace.Announcements;
-import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
 import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.event.Announcements;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.StreamApplier;
 import io.cairn.engine.resp.RequestDecoder;

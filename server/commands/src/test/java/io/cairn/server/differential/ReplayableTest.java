@@ -3,7 +3,7 @@ package io.cairn.server.differential;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.engine.keyspace.Limits;
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
@@ -12,7 +12,7 @@ import io.cairn.engine.types.StoredValues;
 import io.cairn.server.command.Reply;
 import io.cairn.snapshot.digest.KeyDigest;
 import io.cairn.snapshot.digest.KeyDigests;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.cairn.server.config;
 
-import io.cairn.engine.keyspace.AppliedState;
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.server.config.Directive.Kind;
 import io.cairn.server.config.Directive.Section;
 import java.util.List;

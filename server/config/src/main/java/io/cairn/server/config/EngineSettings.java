@@ -2,8 +2,8 @@ package io.cairn.server.config;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.EngineContext;
 import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.maintenance.Scrubber;
 import io.cairn.engine.rows.MemoryPool;

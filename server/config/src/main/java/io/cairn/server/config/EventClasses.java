@@ -1,6 +1,6 @@
 package io.cairn.server.config;
 
-import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.event.Event;
 import java.util.EnumSet;
 import java.util.Set;
 

@@ -1,14 +1,14 @@
 package io.cairn.server.blocking;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.BatchNeeds;
-import io.cairn.engine.keyspace.BlockingBatch;
-import io.cairn.engine.keyspace.ChangeListener;
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.keyspace.DbKey;
-import io.cairn.engine.keyspace.Dependency;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.ack.CommittedOffset;
+import io.cairn.engine.keyspace.ack.Dependency;
+import io.cairn.engine.keyspace.batch.BatchNeeds;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.event.ChangeListener;
+import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.BlockRequest;
 import io.cairn.server.command.Call;

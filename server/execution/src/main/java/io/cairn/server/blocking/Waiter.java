@@ -1,6 +1,6 @@
 package io.cairn.server.blocking;
 
-import io.cairn.engine.keyspace.Outcome;
+import io.cairn.engine.keyspace.batch.Outcome;
 import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.command.BlockRequest;

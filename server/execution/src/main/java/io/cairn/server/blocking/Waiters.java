@@ -1,10 +1,10 @@
 package io.cairn.server.blocking;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.keyspace.Outcome;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.Outcome;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.command.BlockRequest;
 import io.cairn.server.command.Command;

@@ -1,8 +1,8 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Dependency;
-import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.ack.Dependency;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.server.acl.Denial;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;

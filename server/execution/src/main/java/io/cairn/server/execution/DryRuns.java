@@ -1,7 +1,7 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.DryRun;
-import io.cairn.engine.keyspace.RowPrefetcher;
+import io.cairn.engine.keyspace.batch.DryRun;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.Need;
 import io.cairn.server.command.Call;

@@ -1,11 +1,11 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.BatchNeeds;
-import io.cairn.engine.keyspace.BlockingBatch;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
-import io.cairn.engine.keyspace.DryRun;
-import io.cairn.engine.keyspace.RowPrefetcher;
+import io.cairn.engine.keyspace.batch.BatchNeeds;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.DryRun;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
+import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.server.command.CommandTable;

@@ -1,7 +1,7 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.BlockingBatch;
-import io.cairn.engine.keyspace.ChangeListener;
+import io.cairn.engine.keyspace.event.ChangeListener;
+import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.server.blocking.Waiters;
 import java.nio.ByteBuffer;
 import java.util.Set;

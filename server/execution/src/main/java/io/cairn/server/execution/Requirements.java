@@ -1,7 +1,7 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.BatchNeeds;
 import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import io.cairn.server.session.Session;

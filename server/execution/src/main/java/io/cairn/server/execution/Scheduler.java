@@ -1,8 +1,8 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.BlockingBatch;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.RowPrefetcher;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
+import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.rows.Need;
 import io.cairn.server.blocking.Waiters;
 import io.cairn.server.command.CommandTable;

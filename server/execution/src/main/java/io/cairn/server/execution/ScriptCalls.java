@@ -1,10 +1,10 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.keyspace.DbKey;
-import io.cairn.engine.keyspace.DryRun;
-import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.ack.CommittedOffset;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.DryRun;
+import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;

@@ -1,7 +1,7 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.DryRun;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.DryRun;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.UnexecutableException;
 import io.cairn.server.command.Call;

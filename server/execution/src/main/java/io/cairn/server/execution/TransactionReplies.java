@@ -1,7 +1,7 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.BatchNeeds;
-import io.cairn.engine.keyspace.HeapReservation;
+import io.cairn.engine.keyspace.batch.BatchNeeds;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.server.command.Reply;
 import java.util.ArrayList;

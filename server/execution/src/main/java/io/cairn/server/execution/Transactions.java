@@ -1,9 +1,9 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Outcome;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.Outcome;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.acl.Account;
 import io.cairn.server.acl.Denial;

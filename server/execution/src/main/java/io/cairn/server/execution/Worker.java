@@ -1,10 +1,10 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.BlockingBatch;
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.CommittedOffset;
 import io.cairn.engine.keyspace.DbKey;
-import io.cairn.engine.keyspace.Dependency;
+import io.cairn.engine.keyspace.ack.CommittedOffset;
+import io.cairn.engine.keyspace.ack.Dependency;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.StorageException;

@@ -1,7 +1,7 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.rows.ElasticPool;
 import java.util.EnumMap;
 import java.util.List;

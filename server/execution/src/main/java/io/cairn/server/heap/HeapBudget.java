@@ -1,6 +1,6 @@
 package io.cairn.server.heap;
 
-import io.cairn.engine.keyspace.SharedHeap;
+import io.cairn.engine.keyspace.batch.SharedHeap;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

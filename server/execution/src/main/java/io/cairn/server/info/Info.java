@@ -3,7 +3,7 @@ package io.cairn.server.info;
 import static io.cairn.server.command.Flag.LOADING;
 import static io.cairn.server.command.Flag.STALE;
 
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Reply;

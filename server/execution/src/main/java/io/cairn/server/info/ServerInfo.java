@@ -2,11 +2,11 @@ package io.cairn.server.info;
 
 import static io.cairn.server.info.InfoValues.decimal;
 
-import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
-import io.cairn.engine.keyspace.WholeDatabases;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.WholeDatabases;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.session.ClientConnection;
 import io.cairn.server.session.Session;

@@ -3,7 +3,7 @@ package io.cairn.server.info;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.types.StoredValues;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package io.cairn.server.net;
 
-import io.cairn.engine.keyspace.CommittedOffset;
+import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.server.command.Reply;
 import io.cairn.server.heap.HeapShare;

@@ -1,7 +1,7 @@
 package io.cairn.server.net;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.CommittedOffset;
+import io.cairn.engine.keyspace.ack.CommittedOffset;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.command.CommandTable;

@@ -1,7 +1,7 @@
 package io.cairn.server.net;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.server.blocking.Waiters;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.execution.Admission;

@@ -1,8 +1,8 @@
 package io.cairn.server.net;
 
-import io.cairn.engine.keyspace.CommittedOffset;
-import io.cairn.engine.keyspace.Confirmation;
-import io.cairn.engine.keyspace.Dependency;
+import io.cairn.engine.keyspace.ack.CommittedOffset;
+import io.cairn.engine.keyspace.ack.Confirmation;
+import io.cairn.engine.keyspace.ack.Dependency;
 import io.cairn.server.resp.ReplyBuffer;
 import io.cairn.server.stats.Counters;
 import io.netty.channel.EventLoop;

@@ -1,6 +1,6 @@
 package io.cairn.server.net;
 
-import io.cairn.engine.keyspace.Confirmation;
+import io.cairn.engine.keyspace.ack.Confirmation;
 import io.cairn.server.resp.ReplyBuffer;
 import io.netty.channel.EventLoop;
 import java.util.ArrayDeque;

@@ -1,7 +1,7 @@
 package io.cairn.server.net;
 
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.RowFetch;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.RowFetch;
 import io.cairn.engine.types.ElementFetch;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.ElementSpec;

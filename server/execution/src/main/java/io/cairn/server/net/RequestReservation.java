@@ -1,6 +1,6 @@
 package io.cairn.server.net;
 
-import io.cairn.engine.keyspace.BatchNeeds;
+import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.Need;
 import io.cairn.server.heap.HeapBudget;

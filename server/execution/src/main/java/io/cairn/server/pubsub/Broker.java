@@ -1,10 +1,10 @@
 package io.cairn.server.pubsub;
 
-import io.cairn.engine.keyspace.Announcement;
-import io.cairn.engine.keyspace.Announcements;
-import io.cairn.engine.keyspace.CommittedOffset;
-import io.cairn.engine.keyspace.Dependency;
-import io.cairn.engine.keyspace.KeyEvent;
+import io.cairn.engine.keyspace.ack.CommittedOffset;
+import io.cairn.engine.keyspace.ack.Dependency;
+import io.cairn.engine.keyspace.event.Announcement;
+import io.cairn.engine.keyspace.event.Announcements;
+import io.cairn.engine.keyspace.event.KeyEvent;
 import io.cairn.server.command.Glob;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.EventClasses;

@@ -1,7 +1,7 @@
 package io.cairn.server.pubsub;
 
-import io.cairn.engine.keyspace.Announcement;
-import io.cairn.engine.keyspace.Dependency;
+import io.cairn.engine.keyspace.ack.Dependency;
+import io.cairn.engine.keyspace.event.Announcement;
 import io.cairn.server.session.Topic;
 import org.jspecify.annotations.Nullable;
 

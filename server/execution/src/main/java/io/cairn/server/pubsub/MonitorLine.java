@@ -1,6 +1,6 @@
 package io.cairn.server.pubsub;
 
-import io.cairn.engine.keyspace.Announcement;
+import io.cairn.engine.keyspace.event.Announcement;
 
 /**
  * A command that has run, as MONITOR shows it.

@@ -1,8 +1,8 @@
 package io.cairn.server.script;
 
 import io.cairn.engine.entry.FunctionLibrary;
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Dependency;
+import io.cairn.engine.keyspace.ack.Dependency;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.types.Libraries;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;

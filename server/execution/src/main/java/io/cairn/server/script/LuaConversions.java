@@ -1,6 +1,6 @@
 package io.cairn.server.script;
 
-import io.cairn.engine.keyspace.HeapReservation;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.server.command.Doubles;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.TextBytes;

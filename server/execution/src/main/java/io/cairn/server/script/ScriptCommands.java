@@ -10,7 +10,7 @@ import static io.cairn.server.command.Flag.RUNS_SCRIPT;
 import static io.cairn.server.command.Flag.SKIP_MONITOR;
 import static io.cairn.server.command.Flag.STALE;
 
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;

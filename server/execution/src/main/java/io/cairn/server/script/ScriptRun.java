@@ -1,7 +1,7 @@
 package io.cairn.server.script;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.HeapReservation;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.Call;

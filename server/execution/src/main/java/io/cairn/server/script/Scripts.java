@@ -1,6 +1,6 @@
 package io.cairn.server.script;
 
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.Call;
@@ -222,7 +222,7 @@ public final class Scripts {
     }
 
     /**
-     * Waits for the current runs to end. The caller must {@linkplain io.cairn.engine.keyspace.EngineContext#preempt
+     * Waits for the current runs to end. The caller must {@linkplain io.cairn.engine.keyspace.batch.EngineContext#preempt
      * preempt} them meanwhile.
      *
      * @throws IllegalStateException if a run does not end, because it is in a library function that cannot be

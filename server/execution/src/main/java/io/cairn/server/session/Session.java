@@ -1,6 +1,6 @@
 package io.cairn.server.session;
 
-import io.cairn.engine.keyspace.Dependency;
+import io.cairn.engine.keyspace.ack.Dependency;
 import io.cairn.server.acl.Account;
 import io.cairn.server.acl.Denial;
 import io.cairn.server.acl.Rights;

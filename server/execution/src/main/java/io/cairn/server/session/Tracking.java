@@ -1,7 +1,7 @@
 package io.cairn.server.session;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Watches;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;

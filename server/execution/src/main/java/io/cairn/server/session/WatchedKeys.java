@@ -1,9 +1,9 @@
 package io.cairn.server.session;
 
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.Watches;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.event.Watches;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;

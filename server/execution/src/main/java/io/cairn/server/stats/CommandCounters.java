@@ -1,6 +1,6 @@
 package io.cairn.server.stats;
 
-import io.cairn.engine.keyspace.KeyLookups;
+import io.cairn.engine.keyspace.batch.KeyLookups;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;

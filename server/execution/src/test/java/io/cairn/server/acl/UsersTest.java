@@ -17,7 +17,7 @@ import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.PrivateFile;
-import io.cairn.snapshot.peer.Await;
+import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.Charset;

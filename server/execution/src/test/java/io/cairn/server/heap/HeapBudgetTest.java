@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.server.command.CommandTable;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.ByteArrayOutputStream;

@@ -2,7 +2,7 @@ package io.cairn.server.session;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.engine.keyspace.Watches;
+import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.server.acl.Account;
 import io.cairn.server.command.Reply;
 import java.lang.reflect.Proxy;

@@ -1,15 +1,16 @@
 package io.cairn.server.acl;
 
-import static io.cairn.server.support.Scene.transcript;
+import static io.cairn.testing.server.Scene.transcript;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.server.support.Scene.Play;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.PeerServer;
-import io.cairn.snapshot.peer.RedisProcess;
+import io.cairn.engine.types.ReluctantStore;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.Scene.Play;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -237,7 +238,7 @@ final class UsersIT {
         try (RunningServer ours = RunningServer.start("--user", "reader", "on", "nopass", "~*", "+get", "+exec");
                 RawClient client = ours.connect()) {
             client.call("SET", "k", "1");
-            ours.reluctant(new Random(1), 2);
+            ReluctantStore.install(ours.context(), new Random(1), 2);
             for (int i = 0; i < 20; i++) {
                 client.call("AUTH", "default", "");
                 client.call("MULTI");
@@ -257,7 +258,7 @@ final class UsersIT {
                 RawClient client = ours.connect()) {
             operator.call("SET", "k", "1");
             client.call("AUTH", "reader", "");
-            ours.reluctant(new Random(1), 1);
+            ReluctantStore.install(ours.context(), new Random(1), 1);
             for (int i = 0; i < 5; i++) {
                 client.send(RawClient.request("GET", "k") + RawClient.request("GET", "other"));
                 assertEquals("$1\r\n1\r\n", client.reply());

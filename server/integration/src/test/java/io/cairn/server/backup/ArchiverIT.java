@@ -11,7 +11,7 @@ import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.server.replay.FileCommands;
-import io.cairn.snapshot.peer.Await;
+import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

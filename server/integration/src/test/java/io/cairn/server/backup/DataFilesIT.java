@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.backup.tool.ToolRun;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.RespClient;
-import io.cairn.snapshot.peer.S3Server;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.peer.S3Server;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

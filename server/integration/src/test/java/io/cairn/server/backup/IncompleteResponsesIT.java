@@ -1,11 +1,12 @@
 package io.cairn.server.backup;
 
-import static io.cairn.server.backup.MockService.response;
+import static io.cairn.testing.server.MockService.response;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.snapshot.peer.S3Server;
+import io.cairn.testing.peer.S3Server;
+import io.cairn.testing.server.MockService;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;

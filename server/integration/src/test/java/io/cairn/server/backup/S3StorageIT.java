@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.snapshot.peer.S3Server;
+import io.cairn.testing.peer.S3Server;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;

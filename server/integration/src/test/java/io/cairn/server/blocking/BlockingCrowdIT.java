@@ -2,9 +2,10 @@ package io.cairn.server.blocking;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.engine.types.ReluctantStore;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,7 +56,7 @@ final class BlockingCrowdIT {
     void everyElementIsHadOnceWhereTheDiskIsWaitedFor(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory()) {
             Random random = new Random(seed);
-            server.reluctant(new Random(seed), 4);
+            ReluctantStore.install(server.context(), new Random(seed), 4);
             play(server, random);
         }
     }

@@ -1,17 +1,18 @@
 package io.cairn.server.blocking;
 
-import static io.cairn.server.support.Scene.transcript;
+import static io.cairn.testing.server.Scene.transcript;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.types.ReluctantStore;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.support.Logged;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.server.support.Scene;
-import io.cairn.server.support.Scene.Play;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.server.Logged;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.Scene;
+import io.cairn.testing.server.Scene.Play;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -524,7 +525,7 @@ final class BlockingIT {
     void goAsOnARealServerWhereTheDiskIsWaitedFor(long seed) throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
-            server.reluctant(new Random(seed), 3);
+            ReluctantStore.install(server.context(), new Random(seed), 3);
             for (Map.Entry<String, Play> play : plays().entrySet()) {
                 assertEquals(transcript(play, peer.port()), transcript(play, server.port()), play.getKey());
             }

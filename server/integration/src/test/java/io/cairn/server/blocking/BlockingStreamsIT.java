@@ -1,13 +1,14 @@
 package io.cairn.server.blocking;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.cairn.engine.types.ReluctantStore;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.util.ArrayList;
@@ -349,7 +350,7 @@ final class BlockingStreamsIT {
     void goAsOnARealServerWhereTheDiskIsWaitedFor(long seed) throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
-            server.reluctant(new Random(seed), 4);
+            ReluctantStore.install(server.context(), new Random(seed), 4);
             play(peer, server, seed);
         }
     }

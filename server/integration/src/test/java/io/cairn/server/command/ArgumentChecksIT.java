@@ -1,13 +1,13 @@
 package io.cairn.server.command;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
-import io.cairn.server.support.RunningServer;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;

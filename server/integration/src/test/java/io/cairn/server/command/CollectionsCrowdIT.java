@@ -2,10 +2,11 @@ package io.cairn.server.command;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.engine.types.ReluctantStore;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +40,7 @@ final class CollectionsCrowdIT {
     void answersEachAsARealServerDoesWhereTheDiskIsWaitedFor(long seed) throws Exception {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start(SMALL_CACHES)) {
-            server.reluctant(new Random(seed), 500);
+            ReluctantStore.install(server.context(), new Random(seed), 500);
             play(peer, server, seed);
         }
     }

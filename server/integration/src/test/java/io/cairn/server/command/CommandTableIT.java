@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.PeerProgram;
-import io.cairn.snapshot.peer.PeerServer;
-import io.cairn.snapshot.peer.RedisProcess;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.peer.PeerProgram;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

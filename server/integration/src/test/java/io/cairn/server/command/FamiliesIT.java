@@ -4,8 +4,8 @@ import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Families;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 
 /** Tests all families of data commands over sockets, alone and in transactions, on both engines. */

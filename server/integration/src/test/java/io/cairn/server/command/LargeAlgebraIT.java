@@ -3,8 +3,8 @@ package io.cairn.server.command;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.differential.RespClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.cairn.server.crash;
 
 import io.cairn.server.differential.RespClient;
-import io.cairn.snapshot.peer.Await;
+import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

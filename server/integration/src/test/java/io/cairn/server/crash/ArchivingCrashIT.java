@@ -3,9 +3,9 @@ package io.cairn.server.crash;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.backup.tool.ToolRun;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.RespClient;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Random;

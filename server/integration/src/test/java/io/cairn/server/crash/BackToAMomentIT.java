@@ -9,7 +9,7 @@ import io.cairn.snapshot.digest.DumpDiff;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbFields;
 import io.cairn.snapshot.rdb.RdbReadOptions;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

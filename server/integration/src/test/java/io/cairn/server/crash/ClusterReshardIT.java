@@ -2,7 +2,7 @@ package io.cairn.server.crash;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -9,11 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.server.cli.Cairn;
-import io.cairn.server.support.RunningServer;
 import io.cairn.server.tool.Console;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;

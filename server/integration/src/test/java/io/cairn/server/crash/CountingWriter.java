@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;

@@ -1,12 +1,12 @@
 package io.cairn.server.crash;
 
-import io.cairn.engine.keyspace.Step;
-import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.Server;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
-import io.cairn.server.support.SlowReads;
+import io.cairn.testing.server.SlowReads;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;

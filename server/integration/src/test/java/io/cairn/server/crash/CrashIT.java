@@ -2,8 +2,8 @@ package io.cairn.server.crash;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.Step;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,14 +1,14 @@
 package io.cairn.server.crash;
 
-import static io.cairn.snapshot.peer.Await.await;
-import static io.cairn.snapshot.peer.Await.awaitInfo;
+import static io.cairn.testing.peer.Await.await;
+import static io.cairn.testing.peer.Await.awaitInfo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.SmallDisk;
-import io.cairn.snapshot.peer.RedisProcess;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.SmallDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

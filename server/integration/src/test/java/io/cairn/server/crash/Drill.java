@@ -1,11 +1,11 @@
 package io.cairn.server.crash;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.cairn.server.crash;
 
-import static io.cairn.snapshot.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInStep;
 
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Differential;
@@ -9,7 +9,7 @@ import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.differential.Scripted;
 import io.cairn.server.differential.Subject;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

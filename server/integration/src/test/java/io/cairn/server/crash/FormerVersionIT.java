@@ -1,6 +1,6 @@
 package io.cairn.server.crash;
 
-import static io.cairn.snapshot.peer.Await.awaitText;
+import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,15 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.inspect.CheckReport;
 import io.cairn.engine.inspect.DirectoryCheck;
 import io.cairn.engine.inspect.Finding;
-import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
-import io.cairn.server.support.RunningServer;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.digest.DumpDigest;
-import io.cairn.snapshot.peer.RespClient;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import io.cairn.wal.BootId;
 import java.io.IOException;
 import java.io.InputStream;

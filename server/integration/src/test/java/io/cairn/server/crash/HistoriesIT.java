@@ -1,12 +1,12 @@
 package io.cairn.server.crash;
 
-import static io.cairn.snapshot.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInStep;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.RedisProcess;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.cairn.server.crash;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.engine.keyspace.Step;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.testing.peer.RespClient;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,13 +1,13 @@
 package io.cairn.server.crash;
 
-import static io.cairn.snapshot.peer.Await.awaitText;
+import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

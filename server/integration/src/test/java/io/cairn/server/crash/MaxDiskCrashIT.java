@@ -1,16 +1,16 @@
 package io.cairn.server.crash;
 
-import static io.cairn.server.support.DiskCache.CAPACITY;
-import static io.cairn.server.support.DiskCache.LIMIT;
-import static io.cairn.server.support.DiskCache.directives;
-import static io.cairn.snapshot.peer.Await.await;
-import static io.cairn.snapshot.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.await;
+import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.server.DiskCache.CAPACITY;
+import static io.cairn.testing.server.DiskCache.LIMIT;
+import static io.cairn.testing.server.DiskCache.directives;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.CommandRun;
-import io.cairn.server.support.DiskCache;
-import io.cairn.server.support.RunningServer;
+import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.server.DiskCache;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

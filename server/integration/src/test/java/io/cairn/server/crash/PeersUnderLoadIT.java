@@ -1,7 +1,7 @@
 package io.cairn.server.crash;
 
-import static io.cairn.snapshot.peer.Await.await;
-import static io.cairn.snapshot.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.await;
+import static io.cairn.testing.peer.Await.awaitInStep;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.server.differential.NewerGenerator;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.differential.Subject;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.PeerServer;
-import io.cairn.snapshot.peer.RedisProcess;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RedisProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -150,7 +150,7 @@ final class PeersUnderLoadIT {
 
     /** Ends it in good order; its data and its replication offset are in a file then. */
     private RedisProcess restart(RedisProcess peer, PeerServer server, String name, String... more) throws IOException {
-        try (io.cairn.snapshot.peer.RespClient client = peer.client()) {
+        try (io.cairn.testing.peer.RespClient client = peer.client()) {
             client.send("SHUTDOWN", "SAVE");
             client.flush();
             peer.awaitEnd();

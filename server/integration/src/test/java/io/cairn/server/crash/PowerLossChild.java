@@ -8,7 +8,7 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.LostWrites;
 import io.cairn.engine.directory.Staging;
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.server.crash.PowerLoss.Sync;
-import io.cairn.server.support.JavaCommand;
+import io.cairn.testing.server.JavaCommand;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

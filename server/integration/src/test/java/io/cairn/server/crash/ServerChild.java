@@ -1,9 +1,9 @@
 package io.cairn.server.crash;
 
-import io.cairn.engine.keyspace.Step;
-import io.cairn.server.support.JavaCommand;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.JavaCommand;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

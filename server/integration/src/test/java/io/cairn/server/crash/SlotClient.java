@@ -1,6 +1,6 @@
 package io.cairn.server.crash;
 
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

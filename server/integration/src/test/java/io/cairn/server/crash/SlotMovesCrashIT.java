@@ -2,8 +2,8 @@ package io.cairn.server.crash;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.snapshot.peer.PeerServer;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.peer.PeerServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,17 +1,17 @@
 package io.cairn.server.crash;
 
-import static io.cairn.snapshot.peer.Await.await;
-import static io.cairn.snapshot.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.await;
+import static io.cairn.testing.peer.Await.awaitInStep;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.keyspace.state.Step;
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
-import io.cairn.server.support.SlowReads;
-import io.cairn.snapshot.peer.RespClient;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.SlowReads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.cairn.server.crash;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 
-import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;

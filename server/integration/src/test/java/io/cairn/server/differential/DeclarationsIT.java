@@ -6,7 +6,7 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandText;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.KeySpec;
-import io.cairn.snapshot.peer.PeerServer;
+import io.cairn.testing.peer.PeerServer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -2,11 +2,11 @@ package io.cairn.server.differential;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.engine.keyspace.Announcement;
-import io.cairn.engine.keyspace.KeyEvent;
+import io.cairn.engine.keyspace.event.Announcement;
+import io.cairn.engine.keyspace.event.KeyEvent;
 import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.snapshot.peer.PeerServer;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.peer.PeerServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.PeerServer;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.cairn.server.differential;
 
-import io.cairn.snapshot.peer.Await;
+import io.cairn.testing.peer.Await;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;

@@ -1,13 +1,13 @@
 package io.cairn.server.differential;
 
-import static io.cairn.snapshot.peer.Await.awaitInStep;
-import static io.cairn.snapshot.peer.Await.awaitText;
+import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.server.support.CommandRun;
-import io.cairn.server.support.RunningServer;
-import io.cairn.server.support.SlowReads;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.SlowReads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,7 +77,7 @@ final class SlowReadsIT {
     private static List<String> pipeline(RunningServer server, Random random) throws IOException {
         List<CommandGenerator> generators = Families.generators();
         List<String> failures = new ArrayList<>();
-        try (var client = new io.cairn.snapshot.peer.RespClient(server.port())) {
+        try (var client = new io.cairn.testing.peer.RespClient(server.port())) {
             for (int i = 0; i < COMMANDS; i++) {
                 client.send((Object[])
                         generators.get(random.nextInt(generators.size())).next(random));

@@ -6,7 +6,7 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Glob;
 import io.cairn.server.command.LongDouble;
 import io.cairn.server.command.Reply;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.embedded.EmbeddedCairn;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.tls.TestAuthority;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.FreePort;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.tls.TestAuthority;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.embedded.EmbeddedCairn;
-import io.cairn.server.support.RawClient;
-import io.cairn.snapshot.peer.Await;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.server.RawClient;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;

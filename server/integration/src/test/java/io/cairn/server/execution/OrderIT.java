@@ -5,9 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.server.support.Holder;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
+import io.cairn.engine.types.ReluctantStore;
+import io.cairn.testing.server.Holder;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -345,7 +346,8 @@ final class OrderIT {
                 RawClient admin = server.connect();
                 RawClient one = server.connect();
                 RawClient other = server.connect()) {
-            server.reluctant(new Random(1), 10); // so that many writes are on their way to another thread
+            // so that many writes are on their way to another thread
+            ReluctantStore.install(server.context(), new Random(1), 10);
             String writes = RawClient.request("INCR", "contended").repeat(50);
             for (int round = 0; round < 300; round++) {
                 one.send(writes);

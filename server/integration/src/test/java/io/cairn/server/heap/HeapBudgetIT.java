@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.resp.RequestDecoder;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

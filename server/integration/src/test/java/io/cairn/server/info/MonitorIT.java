@@ -3,10 +3,11 @@ package io.cairn.server.info;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.PeerServer;
-import io.cairn.snapshot.peer.RedisProcess;
+import io.cairn.engine.types.ReluctantStore;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -111,7 +112,7 @@ final class MonitorIT {
         try (RunningServer server = RunningServer.start();
                 RawClient monitor = server.connect();
                 RawClient wire = server.connect()) {
-            server.reluctant(new Random(1), 3);
+            ReluctantStore.install(server.context(), new Random(1), 3);
             assertEquals("+OK\r\n", monitor.call("MONITOR"));
             StringBuilder expected = new StringBuilder();
             for (int i = 0; i < 200; i++) {

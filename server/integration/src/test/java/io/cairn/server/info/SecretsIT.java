@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
-import io.cairn.server.support.RunningServer;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,9 +1,9 @@
 package io.cairn.server.info;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 
 import io.cairn.embedded.EmbeddedCairn;
-import io.cairn.server.support.RawClient;
+import io.cairn.testing.server.RawClient;
 import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

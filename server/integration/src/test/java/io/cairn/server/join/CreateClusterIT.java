@@ -2,14 +2,14 @@ package io.cairn.server.join;
 
 import static io.cairn.server.join.Nodes.call;
 import static io.cairn.server.join.Nodes.cluster;
-import static io.cairn.snapshot.peer.Await.awaitText;
+import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.CommandRun;
-import io.cairn.server.support.RunningServer;
-import io.cairn.server.tls.TestAuthority;
-import io.cairn.snapshot.peer.FreePort;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.tls.TestAuthority;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

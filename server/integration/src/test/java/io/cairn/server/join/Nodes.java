@@ -1,8 +1,8 @@
 package io.cairn.server.join;
 
-import io.cairn.server.support.CommandRun;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.cairn.server.launch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.server.support.JavaCommand;
+import io.cairn.testing.server.JavaCommand;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;

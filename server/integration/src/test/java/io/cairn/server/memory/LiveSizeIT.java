@@ -1,18 +1,18 @@
 package io.cairn.server.memory;
 
-import static io.cairn.snapshot.peer.Await.await;
-import static io.cairn.snapshot.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.await;
+import static io.cairn.testing.peer.Await.awaitInStep;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.RowSizes;
+import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.rows.Family;
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
-import io.cairn.server.support.DiskCache;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.RespClient;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.DiskCache;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;

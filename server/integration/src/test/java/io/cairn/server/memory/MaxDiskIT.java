@@ -1,19 +1,19 @@
 package io.cairn.server.memory;
 
-import static io.cairn.server.support.DiskCache.CAPACITY;
-import static io.cairn.server.support.DiskCache.LIMIT;
-import static io.cairn.server.support.DiskCache.directives;
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
+import static io.cairn.testing.server.DiskCache.CAPACITY;
+import static io.cairn.testing.server.DiskCache.LIMIT;
+import static io.cairn.testing.server.DiskCache.directives;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.DiskCache;
-import io.cairn.server.support.Logged;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.RespClient;
-import io.cairn.wal.simulation.TestClock;
+import io.cairn.engine.TestClock;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.DiskCache;
+import io.cairn.testing.server.Logged;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;

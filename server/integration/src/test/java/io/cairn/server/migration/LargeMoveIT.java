@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.support.FixedCluster;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.server.support.SlowRoad;
+import io.cairn.testing.server.FixedCluster;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.SlowRoad;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -3,8 +3,8 @@ package io.cairn.server.migration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;

@@ -3,10 +3,10 @@ package io.cairn.server.monitoring;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.RespClient;
-import io.cairn.wal.simulation.InstalledProgram;
+import io.cairn.testing.InstalledProgram;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,11 +3,11 @@ package io.cairn.server.monitoring;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.PeerProgram;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.peer.PeerProgram;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.DiskCache;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.DiskCache;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;

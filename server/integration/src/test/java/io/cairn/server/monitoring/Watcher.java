@@ -1,7 +1,7 @@
 package io.cairn.server.monitoring;
 
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.PeerProgram;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.PeerProgram;
 import java.io.File;
 import java.io.IOException;
 import java.net.HttpURLConnection;

@@ -3,9 +3,9 @@ package io.cairn.server.net;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.util.ArrayList;

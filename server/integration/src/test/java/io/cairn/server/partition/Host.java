@@ -1,7 +1,7 @@
 package io.cairn.server.partition;
 
 import io.cairn.server.peers.PeerConnection;
-import io.cairn.snapshot.peer.Await;
+import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

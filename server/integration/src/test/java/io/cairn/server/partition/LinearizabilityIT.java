@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.history.RegisterHistory;
-import io.cairn.engine.history.Request;
 import io.cairn.server.partition.RelayedShard.Node;
 import io.cairn.server.partition.RelayedShard.Setup;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.history.RegisterHistory;
+import io.cairn.testing.history.Request;
+import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

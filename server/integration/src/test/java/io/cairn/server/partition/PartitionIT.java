@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.peers.PeerConnection;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.cairn.server.partition;
 
-import io.cairn.engine.history.RegisterHistory;
-import io.cairn.engine.history.Request;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.history.RegisterHistory;
+import io.cairn.testing.history.Request;
+import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.cairn.server.partition;
 
-import io.cairn.snapshot.peer.FreePort;
+import io.cairn.testing.peer.FreePort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

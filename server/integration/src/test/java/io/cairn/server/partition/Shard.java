@@ -1,8 +1,8 @@
 package io.cairn.server.partition;
 
-import io.cairn.server.support.JavaCommand;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.PeerServer;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.server.JavaCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

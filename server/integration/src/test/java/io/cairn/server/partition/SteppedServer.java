@@ -1,10 +1,10 @@
 package io.cairn.server.partition;
 
-import io.cairn.engine.keyspace.StepObserver;
+import io.cairn.engine.TestClock;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.server.Server;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
-import io.cairn.wal.simulation.TestClock;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -1,13 +1,13 @@
 package io.cairn.server.persistence;
 
-import static io.cairn.snapshot.peer.Await.awaitText;
+import static io.cairn.testing.peer.Await.awaitText;
 
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Families;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

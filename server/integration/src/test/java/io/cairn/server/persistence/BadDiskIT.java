@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.Main;
-import io.cairn.server.support.JavaCommand;
-import io.cairn.server.support.RawClient;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.RedisProcess;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.JavaCommand;
+import io.cairn.testing.server.RawClient;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;

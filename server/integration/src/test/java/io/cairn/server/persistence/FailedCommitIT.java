@@ -3,9 +3,9 @@ package io.cairn.server.persistence;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.AppliedState;
-import io.cairn.engine.keyspace.EngineContext;
-import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
@@ -42,12 +42,12 @@ import io.cairn.server.session.Session;
 import io.cairn.server.session.Sessions;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.Rates;
-import io.cairn.server.support.RawClient;
 import io.cairn.server.tls.Tls;
+import io.cairn.testing.server.RawClient;
+import io.cairn.wal.FsDirectory;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
-import io.cairn.wal.simulation.SimulatedDirectory;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -63,12 +63,16 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a batch cannot be committed, its writes are answered with the error, and its reads as usual. */
 final class FailedCommitIT {
     private static final String ID = "0".repeat(40);
+
+    @TempDir
+    Path directory;
 
     /** A store that fails to write when told to. */
     private static final class FailingStore implements RowStore {
@@ -333,7 +337,7 @@ final class FailedCommitIT {
     @Test
     void writesResumeWhenTheRowStoreHasSpaceAgain() throws IOException {
         FailingStore store = new FailingStore();
-        try (Wal log = Wal.open(new SimulatedDirectory(1), WalOptions.defaults(), () -> 0, 0, () -> ID)) {
+        try (Wal log = Wal.open(FsDirectory.open(directory), WalOptions.defaults(), () -> 0, 0, () -> ID)) {
             serve(store, log, Durability.NONE, (port, network, waiters) -> {
                 try (RawClient wire = new RawClient(port)) {
                     store.full.set(true);
@@ -386,7 +390,7 @@ final class FailedCommitIT {
     @ValueSource(strings = {"SET", "SETALONE"})
     void disconnectsClientsWhoseWritesReachedTheWal(String command) throws IOException {
         FailingStore store = new FailingStore();
-        try (Wal log = Wal.open(new SimulatedDirectory(1), WalOptions.defaults(), () -> 0, 0, () -> ID)) {
+        try (Wal log = Wal.open(FsDirectory.open(directory), WalOptions.defaults(), () -> 0, 0, () -> ID)) {
             serve(store, log, Durability.NONE, (port, network, waiters) -> {
                 try (RawClient writer = new RawClient(port);
                         RawClient other = new RawClient(port)) {

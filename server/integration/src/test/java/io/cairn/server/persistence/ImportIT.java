@@ -2,8 +2,8 @@ package io.cairn.server.persistence;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

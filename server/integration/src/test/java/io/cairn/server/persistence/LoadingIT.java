@@ -1,17 +1,17 @@
 package io.cairn.server.persistence;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.Step;
+import io.cairn.engine.keyspace.state.Step;
 import io.cairn.server.Server;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
-import io.cairn.server.support.RawClient;
-import io.cairn.snapshot.peer.FreePort;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.server.RawClient;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;

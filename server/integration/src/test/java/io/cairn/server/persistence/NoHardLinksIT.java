@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.Main;
 import io.cairn.server.cli.Cairn;
-import io.cairn.server.support.JavaCommand;
-import io.cairn.server.support.RawClient;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.FreePort;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.server.JavaCommand;
+import io.cairn.testing.server.RawClient;
 import io.cairn.wal.FsDirectory;
 import java.io.IOException;
 import java.nio.file.Files;

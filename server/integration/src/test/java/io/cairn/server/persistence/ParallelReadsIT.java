@@ -1,22 +1,22 @@
 package io.cairn.server.persistence;
 
-import static io.cairn.snapshot.peer.Await.await;
-import static io.cairn.snapshot.peer.Await.awaitInStep;
-import static io.cairn.snapshot.peer.Await.field;
+import static io.cairn.testing.peer.Await.await;
+import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.field;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.SystemRows;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.WouldBlockException;
-import io.cairn.server.support.RunningServer;
-import io.cairn.server.support.SlowReads;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.SlowReads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

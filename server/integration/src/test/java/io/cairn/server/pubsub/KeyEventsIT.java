@@ -1,12 +1,12 @@
 package io.cairn.server.pubsub;
 
-import static io.cairn.snapshot.peer.Await.awaitInfo;
+import static io.cairn.testing.peer.Await.awaitInfo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.differential.Peer;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

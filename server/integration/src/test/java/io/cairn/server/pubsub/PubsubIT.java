@@ -1,16 +1,17 @@
 package io.cairn.server.pubsub;
 
-import static io.cairn.snapshot.peer.Await.awaitInfo;
-import static io.cairn.snapshot.peer.Await.awaitText;
+import static io.cairn.testing.peer.Await.awaitInfo;
+import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.types.ReluctantStore;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.RespClient;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -199,7 +200,7 @@ final class PubsubIT {
     void ownMessagesFollowTheReplyThoughTheDiskIsWaitedFor(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory("--notify-keyspace-events", "KEA");
                 RawClient wire = server.connect()) {
-            server.reluctant(new Random(seed), 3);
+            ReluctantStore.install(server.context(), new Random(seed), 3);
             wire.call("HELLO", "3");
             wire.call("SUBSCRIBE", "__keyevent@0__:set");
             StringBuilder all = new StringBuilder();

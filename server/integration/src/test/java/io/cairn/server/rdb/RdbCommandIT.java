@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.CommandRun;
 import io.cairn.snapshot.RdbFile;
-import io.cairn.snapshot.rdb.Dump;
-import io.cairn.snapshot.rdb.RandomDump;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
+import io.cairn.testing.dataset.Dump;
+import io.cairn.testing.dataset.RandomDump;
+import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

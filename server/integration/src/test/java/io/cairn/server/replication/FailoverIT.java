@@ -1,13 +1,13 @@
 package io.cairn.server.replication;
 
-import static io.cairn.snapshot.peer.Await.await;
-import static io.cairn.snapshot.peer.Await.awaitInfo;
+import static io.cairn.testing.peer.Await.await;
+import static io.cairn.testing.peer.Await.awaitInfo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Peer;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.EngineContext;
+import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.server.config.ConfigException;
-import io.cairn.server.support.Logged;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.server.Logged;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;

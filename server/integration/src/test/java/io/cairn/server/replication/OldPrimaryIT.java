@@ -1,6 +1,6 @@
 package io.cairn.server.replication;
 
-import static io.cairn.snapshot.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInStep;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.RedisProcess;
-import io.cairn.snapshot.peer.RespClient;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

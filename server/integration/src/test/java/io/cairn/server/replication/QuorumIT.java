@@ -1,6 +1,6 @@
 package io.cairn.server.replication;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.LiveCopy;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,11 +1,11 @@
 package io.cairn.server.replication;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.file.Files;

@@ -1,17 +1,17 @@
 package io.cairn.server.replication;
 
-import static io.cairn.snapshot.peer.Await.awaitInStep;
-import static io.cairn.snapshot.peer.Await.awaitInfo;
+import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInfo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Peer;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

@@ -2,10 +2,10 @@ package io.cairn.server.replication;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.server.support.SlowRoad;
-import io.cairn.snapshot.peer.Await;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.SlowRoad;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,10 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.Holder;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
+import io.cairn.engine.types.ReluctantStore;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.server.Holder;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -233,7 +234,7 @@ class WaitIT {
             String id = waiting.call("CLIENT", "ID").strip().substring(1);
             waiting.send(RawClient.request("BLPOP", "list", "0"));
             client.await("clients", "blocked_clients:1");
-            server.reluctant(new Random(1), 1);
+            ReluctantStore.install(server.context(), new Random(1), 1);
             assertEquals("+OK\r\n", client.call("MULTI"));
             assertEquals("+QUEUED\r\n", client.call("CLIENT", "UNBLOCK", id));
             assertEquals("+QUEUED\r\n", client.call("CLIENT", "KILL", "ID", id));

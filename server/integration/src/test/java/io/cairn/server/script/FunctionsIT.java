@@ -1,7 +1,7 @@
 package io.cairn.server.script;
 
-import static io.cairn.snapshot.peer.Await.await;
-import static io.cairn.snapshot.peer.Await.awaitText;
+import static io.cairn.testing.peer.Await.await;
+import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,9 +9,9 @@ import io.cairn.server.differential.Draw;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.differential.Subject;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.PeerServer;
-import io.cairn.snapshot.peer.RedisProcess;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -120,7 +120,7 @@ final class FunctionsIT {
     @EnumSource(PeerServer.class)
     void restoreWhatNewerServersDump(PeerServer program) throws Exception {
         try (RedisProcess peer = RedisProcess.start(program.program(), directory);
-                io.cairn.snapshot.peer.RespClient theirs = peer.client();
+                io.cairn.testing.peer.RespClient theirs = peer.client();
                 RunningServer server = RunningServer.start();
                 RespClient ours = new RespClient(server.port())) {
             for (Object expected : List.of(List.of(), List.of("$other $" + OTHER))) {

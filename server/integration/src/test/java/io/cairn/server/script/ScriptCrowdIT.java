@@ -3,9 +3,10 @@ package io.cairn.server.script;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.engine.types.ReluctantStore;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +62,7 @@ final class ScriptCrowdIT {
     @Seeded(runs = 1, longRuns = 20)
     void sumsStayWhereTheDiskIsWaitedFor(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory()) {
-            server.reluctant(new Random(seed), 5);
+            ReluctantStore.install(server.context(), new Random(seed), 5);
             play(server, new Random(seed));
         }
     }

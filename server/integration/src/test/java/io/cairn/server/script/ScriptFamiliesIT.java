@@ -1,13 +1,14 @@
 package io.cairn.server.script;
 
+import io.cairn.engine.types.ReluctantStore;
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Families;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.differential.Scripted;
-import io.cairn.server.support.RunningServer;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
@@ -27,7 +28,7 @@ final class ScriptFamiliesIT {
     @Seeded(runs = 1, longRuns = 20)
     void answerInScriptsWhereTheDiskIsWaitedFor(long seed) throws IOException {
         try (RunningServer server = RunningServer.inMemory()) {
-            server.reluctant(new Random(seed), 4);
+            ReluctantStore.install(server.context(), new Random(seed), 4);
             compare(server, seed);
         }
     }

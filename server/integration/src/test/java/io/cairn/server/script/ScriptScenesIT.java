@@ -1,15 +1,16 @@
 package io.cairn.server.script;
 
-import static io.cairn.server.support.Scene.transcript;
+import static io.cairn.testing.server.Scene.transcript;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.cairn.engine.types.ReluctantStore;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.support.Logged;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.server.support.Scene.Play;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.server.Logged;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.Scene.Play;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -198,7 +199,7 @@ final class ScriptScenesIT {
     void goAsOnARealServerWhereTheDiskIsWaitedFor(long seed) throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
-            server.reluctant(new Random(seed), 3);
+            ReluctantStore.install(server.context(), new Random(seed), 3);
             playOn(peer, server);
             try (RawClient wire = server.connect()) {
                 assertFalse(wire.call("INFO", "stats").contains("commands_off_loop:0\r\n"), "nothing was restarted");

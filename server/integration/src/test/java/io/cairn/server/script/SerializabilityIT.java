@@ -1,15 +1,16 @@
 package io.cairn.server.script;
 
-import static io.cairn.snapshot.peer.Await.awaitText;
+import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.types.ReluctantStore;
 import io.cairn.server.differential.RespClient;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.server.support.SlowReads;
+import io.cairn.testing.Seeded;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.SlowReads;
 import io.cairn.wal.PeriodicTask;
-import io.cairn.wal.simulation.Seeded;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -80,7 +81,7 @@ final class SerializabilityIT {
     @Seeded(runs = 1, longRuns = 50)
     void whenCommandsAreRetried(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory("--io-threads", "4")) {
-            server.reluctant(new Random(seed), 20);
+            ReluctantStore.install(server.context(), new Random(seed), 20);
             check(play(server, seed, false));
         }
     }

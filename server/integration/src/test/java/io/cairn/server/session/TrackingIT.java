@@ -1,13 +1,14 @@
 package io.cairn.server.session;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.PeerServer;
-import io.cairn.snapshot.peer.RedisProcess;
+import io.cairn.engine.types.ReluctantStore;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -415,7 +416,7 @@ final class TrackingIT {
                 RawClient reader = ours.connect();
                 RawClient writer = ours.connect()) {
             if (waitsForTheDisk) {
-                ours.reluctant(new Random(1), 3);
+                ReluctantStore.install(ours.context(), new Random(1), 3);
             }
             reader.call("HELLO", "3");
             reader.call("CLIENT", "TRACKING", "ON");

@@ -1,20 +1,20 @@
 package io.cairn.server.status;
 
-import static io.cairn.snapshot.peer.Await.await;
-import static io.cairn.snapshot.peer.Await.awaitInStep;
-import static io.cairn.snapshot.peer.Await.awaitInfo;
-import static io.cairn.snapshot.peer.Await.awaitText;
+import static io.cairn.testing.peer.Await.await;
+import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInfo;
+import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import io.cairn.server.support.CommandRun;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.RedisProcess;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

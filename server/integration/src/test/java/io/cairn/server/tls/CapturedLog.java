@@ -3,7 +3,7 @@ package io.cairn.server.tls;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.cairn.snapshot.peer.Await;
+import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.util.List;
 import org.slf4j.LoggerFactory;

@@ -1,15 +1,16 @@
 package io.cairn.server.tls;
 
-import static io.cairn.server.tls.OpenSslFiles.CA;
-import static io.cairn.server.tls.OpenSslFiles.LEAF;
+import static io.cairn.testing.tls.OpenSslFiles.CA;
+import static io.cairn.testing.tls.OpenSslFiles.LEAF;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.PeerServer;
-import io.cairn.snapshot.peer.RedisProcess;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.tls.OpenSslFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,8 +3,9 @@ package io.cairn.server.tls;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.FreePort;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.tls.TestAuthority;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;

@@ -1,4 +1,4 @@
-/** TLS, alone and between real clients and servers, with certificates that {@link io.cairn.server.tls.TestAuthority} makes. */
+/** TLS, alone and between real clients and servers, with certificates that {@link io.cairn.testing.tls.TestAuthority} makes. */
 @NullMarked
 package io.cairn.server.tls;
 

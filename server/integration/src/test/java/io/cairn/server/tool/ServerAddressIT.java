@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.config.ConfigException;
-import io.cairn.server.support.RunningServer;
-import io.cairn.server.tls.TestAuthority;
-import io.cairn.snapshot.peer.FreePort;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.tls.TestAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

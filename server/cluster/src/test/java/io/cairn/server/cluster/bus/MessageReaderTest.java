@@ -19,7 +19,7 @@ import io.cairn.server.cluster.bus.BusMessage.ShardState;
 import io.cairn.server.cluster.bus.BusMessage.Update;
 import io.cairn.server.cluster.bus.Extensions.Forgotten;
 import io.cairn.server.cluster.bus.MessageReader.NoBusException;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

@@ -10,7 +10,7 @@ import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.node.OperatorEvents.Event;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;

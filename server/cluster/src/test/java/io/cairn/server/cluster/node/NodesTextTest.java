@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.TestClock;
 import io.cairn.server.cluster.NodeFlag;
-import io.cairn.wal.simulation.TestClock;
 import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

@@ -3,7 +3,7 @@ package io.cairn.server.cluster.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.cluster.Topology;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -10,7 +10,7 @@ import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.Topology;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 package io.cairn.server.command.geo;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.HeapReservation;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.types.element.Scored;
 import io.cairn.engine.types.zset.ScoredCursor;
 import io.cairn.engine.types.zset.SortedSets;

@@ -10,7 +10,7 @@ import static io.cairn.server.command.KeySpec.Access.UPDATE;
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.hash.HashEdit;
 import io.cairn.engine.types.hash.Hashes;
 import io.cairn.server.command.Call;

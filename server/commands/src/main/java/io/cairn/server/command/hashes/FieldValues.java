@@ -9,7 +9,7 @@ import static io.cairn.server.command.KeySpec.Access.RW;
 import static io.cairn.server.command.KeySpec.Access.UPDATE;
 import static io.cairn.server.command.TextBytes.ascii;
 
-import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.hash.HashEdit;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;

@@ -1,6 +1,6 @@
 package io.cairn.server.command.hashes;
 
-import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.hash.HashEdit;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;

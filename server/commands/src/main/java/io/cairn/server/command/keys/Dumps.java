@@ -3,10 +3,10 @@ package io.cairn.server.command.keys;
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Event;
-import io.cairn.engine.keyspace.KeyAccessStats;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.KeyAccessStats;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.ValueBuilder;
 import io.cairn.engine.types.element.ElementCursor;

@@ -1,10 +1,10 @@
 package io.cairn.server.command.keys;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.HeapReservation;
-import io.cairn.engine.keyspace.KeyChanges;
-import io.cairn.engine.keyspace.KeyWalk;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.HeapReservation;
+import io.cairn.engine.keyspace.batch.KeyChanges;
+import io.cairn.engine.keyspace.batch.KeyWalk;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Caller;

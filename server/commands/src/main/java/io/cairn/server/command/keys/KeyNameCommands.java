@@ -1,8 +1,8 @@
 package io.cairn.server.command.keys;
 
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Event;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.Keys;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;

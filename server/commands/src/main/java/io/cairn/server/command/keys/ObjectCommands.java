@@ -1,7 +1,7 @@
 package io.cairn.server.command.keys;
 
-import io.cairn.engine.keyspace.KeyAccessStats;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.KeyAccessStats;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Help;

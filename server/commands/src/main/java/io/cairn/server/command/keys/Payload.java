@@ -2,8 +2,8 @@ package io.cairn.server.command.keys;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.types.StoredValues;
 import io.cairn.engine.types.stream.StoredStream;
 import io.cairn.engine.types.string.Strings;

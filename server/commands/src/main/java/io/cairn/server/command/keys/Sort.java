@@ -1,11 +1,11 @@
 package io.cairn.server.command.keys;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Event;
-import io.cairn.engine.keyspace.HeapReservation;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.HeapReservation;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.ValueBuilder;
 import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.hash.HashEdit;

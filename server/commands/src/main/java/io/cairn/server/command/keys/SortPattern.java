@@ -1,9 +1,9 @@
 package io.cairn.server.command.keys;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.types.string.Strings;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

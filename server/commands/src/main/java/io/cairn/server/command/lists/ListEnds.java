@@ -6,7 +6,7 @@ import static io.cairn.server.command.KeySpec.Access.INSERT;
 import static io.cairn.server.command.KeySpec.Access.RW;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.list.Lists;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;

@@ -8,7 +8,7 @@ import static io.cairn.server.command.KeySpec.Access.RW;
 import static io.cairn.server.command.KeySpec.Access.UPDATE;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.list.Lists;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;

@@ -1,7 +1,7 @@
 package io.cairn.server.command.sets;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.RandomElements;
 import io.cairn.engine.types.element.Element;
 import io.cairn.engine.types.set.SetEdit;

@@ -1,9 +1,9 @@
 package io.cairn.server.command.sets;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.CommandBatch;
-import io.cairn.engine.keyspace.Event;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.MemberWalk;
 import io.cairn.engine.types.element.Element;
 import io.cairn.engine.types.element.ElementCursor;

@@ -5,7 +5,7 @@ import static io.cairn.server.command.KeySpec.Access.OW;
 import static io.cairn.server.command.KeySpec.Access.RO;
 import static io.cairn.server.command.KeySpec.Access.UPDATE;
 
-import io.cairn.engine.keyspace.HeapReservation;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.types.MemberWalk;
 import io.cairn.engine.types.element.Scored;
 import io.cairn.server.command.Call;

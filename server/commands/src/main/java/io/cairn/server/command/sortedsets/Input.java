@@ -1,8 +1,8 @@
 package io.cairn.server.command.sortedsets;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.CommandBatch;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.types.MemberWalk;
 import io.cairn.engine.types.element.Element;
 import io.cairn.engine.types.element.ElementCursor;

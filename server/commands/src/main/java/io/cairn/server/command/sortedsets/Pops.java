@@ -5,7 +5,7 @@ import static io.cairn.server.command.KeySpec.Access.DELETE;
 import static io.cairn.server.command.KeySpec.Access.RW;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.element.Scored;
 import io.cairn.engine.types.zset.ScoredCursor;
 import io.cairn.engine.types.zset.SortedSetEdit;

@@ -1,6 +1,6 @@
 package io.cairn.server.command.sortedsets;
 
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.types.element.LexRange;
 import io.cairn.engine.types.element.ScoreRange;
 import io.cairn.engine.types.zset.ScoredCursor;

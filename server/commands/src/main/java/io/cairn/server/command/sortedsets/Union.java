@@ -1,6 +1,6 @@
 package io.cairn.server.command.sortedsets;
 
-import io.cairn.engine.keyspace.HeapReservation;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.types.element.Scored;
 import java.util.ArrayList;
 import java.util.Arrays;

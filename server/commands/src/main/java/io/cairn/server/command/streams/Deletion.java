@@ -1,7 +1,7 @@
 package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
-import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.stream.PendingEntry;
 import io.cairn.engine.types.stream.StoredStream;
 import io.cairn.engine.types.stream.StreamGroup;

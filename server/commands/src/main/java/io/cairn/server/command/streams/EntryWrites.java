@@ -6,7 +6,7 @@ import static io.cairn.server.command.KeySpec.Access.UPDATE;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
-import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.stream.StoredStream;
 import io.cairn.engine.types.stream.StreamProducers;
 import io.cairn.server.command.Call;

@@ -2,7 +2,7 @@ package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.Event;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.element.Packed;
 import io.cairn.engine.types.stream.EntryCursor;
 import io.cairn.engine.types.stream.StoredStream;

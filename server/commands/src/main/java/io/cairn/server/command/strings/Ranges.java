@@ -1,8 +1,8 @@
 package io.cairn.server.command.strings;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.Event;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;

@@ -2,7 +2,7 @@ package io.cairn.server.command.geo;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.Random;

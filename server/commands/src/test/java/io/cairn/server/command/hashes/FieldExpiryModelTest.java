@@ -6,7 +6,7 @@ import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.server.differential.Draw;
 import io.cairn.server.differential.Node;
 import io.cairn.server.differential.Subject;
-import io.cairn.wal.simulation.Seeded;
+import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import static io.cairn.server.command.Flag.NOSCRIPT;
 import static io.cairn.server.command.Flag.OFF_LOOP;
 import static io.cairn.server.command.Flag.STALE;
 
-import io.cairn.engine.keyspace.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;

@@ -6,7 +6,7 @@ import static io.cairn.server.command.Flag.READONLY;
 import static io.cairn.server.command.Flag.WHOLE_KEYSPACE;
 import static io.cairn.server.command.Flag.WRITE;
 
-import io.cairn.engine.keyspace.WholeDatabases;
+import io.cairn.engine.keyspace.batch.WholeDatabases;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;

@@ -6,7 +6,7 @@ import static io.cairn.server.command.Flag.MAY_REPLICATE;
 import static io.cairn.server.command.Flag.PUBSUB;
 import static io.cairn.server.command.Flag.STALE;
 
-import io.cairn.engine.keyspace.Dependency;
+import io.cairn.engine.keyspace.ack.Dependency;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Channels;
 import io.cairn.server.command.Command;

@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.Keyspace;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Files;

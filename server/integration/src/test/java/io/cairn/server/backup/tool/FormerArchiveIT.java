@@ -5,8 +5,8 @@ import static io.cairn.server.backup.tool.RestoreChecks.restoredKeys;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

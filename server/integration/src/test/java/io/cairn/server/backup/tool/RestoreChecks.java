@@ -2,9 +2,9 @@ package io.cairn.server.backup.tool;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

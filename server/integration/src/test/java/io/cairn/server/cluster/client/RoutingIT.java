@@ -1,17 +1,17 @@
 package io.cairn.server.cluster.client;
 
-import static io.cairn.snapshot.peer.Await.awaitText;
+import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.BatchNeeds;
 import io.cairn.engine.keyspace.KeySlot;
+import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.support.FixedCluster;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.FreePort;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.server.FixedCluster;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

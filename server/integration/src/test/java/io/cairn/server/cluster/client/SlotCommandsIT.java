@@ -1,18 +1,18 @@
 package io.cairn.server.cluster.client;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
-import io.cairn.server.support.Alike;
-import io.cairn.server.support.RawClient;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.FreePort;
-import io.cairn.snapshot.peer.PeerServer;
-import io.cairn.snapshot.peer.RedisProcess;
+import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.server.Alike;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,12 +1,12 @@
 package io.cairn.server.cluster.moves;
 
-import static io.cairn.server.support.DiskCache.CAPACITY;
-import static io.cairn.server.support.DiskCache.LIMIT;
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
+import static io.cairn.testing.server.DiskCache.CAPACITY;
+import static io.cairn.testing.server.DiskCache.LIMIT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.support.DiskCache;
+import io.cairn.testing.server.DiskCache;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;

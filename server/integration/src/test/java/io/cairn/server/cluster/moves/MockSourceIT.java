@@ -1,14 +1,14 @@
 package io.cairn.server.cluster.moves;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.cluster.Topology;
-import io.cairn.server.support.FixedCluster;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.FixedCluster;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;

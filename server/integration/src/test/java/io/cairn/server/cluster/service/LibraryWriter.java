@@ -1,6 +1,6 @@
 package io.cairn.server.cluster.service;
 
-import io.cairn.snapshot.peer.PeerProgram;
+import io.cairn.testing.peer.PeerProgram;
 import io.lettuce.core.ClientOptions.DisconnectedBehavior;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.RedisURI;

@@ -1,6 +1,6 @@
 package io.cairn.server.cluster.service;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,8 +9,8 @@ import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.command.CommandException;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.concurrent.TimeUnit;

@@ -1,10 +1,10 @@
 package io.cairn.server.cluster.service;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.cluster.service.SynchronousCluster.Node;
-import io.cairn.snapshot.peer.PeerServer;
+import io.cairn.testing.peer.PeerServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

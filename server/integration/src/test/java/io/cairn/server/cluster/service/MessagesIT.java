@@ -1,13 +1,13 @@
 package io.cairn.server.cluster.service;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,14 +1,14 @@
 package io.cairn.server.cluster.service;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.cluster.service.SynchronousCluster.Node;
-import io.cairn.server.support.Holder;
-import io.cairn.snapshot.peer.PeerServer;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.Holder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;

@@ -1,11 +1,11 @@
 package io.cairn.server.cluster.service;
 
-import static io.cairn.snapshot.peer.Await.await;
+import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.cluster.ClusterControl;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.Await;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

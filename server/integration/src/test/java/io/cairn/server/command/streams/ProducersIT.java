@@ -1,6 +1,6 @@
 package io.cairn.server.command.streams;
 
-import static io.cairn.snapshot.peer.Await.awaitInfo;
+import static io.cairn.testing.peer.Await.awaitInfo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.dynatrace.hash4j.hashing.HashValue128;
 import com.dynatrace.hash4j.hashing.Hashing;
-import io.cairn.server.support.RunningServer;
-import io.cairn.snapshot.peer.PeerServer;
-import io.cairn.snapshot.peer.RedisProcess;
-import io.cairn.snapshot.peer.RespClient;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import io.cairn.wal.WalReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;

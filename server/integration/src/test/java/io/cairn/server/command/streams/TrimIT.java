@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.embedded.EmbeddedCairn;
 import io.cairn.junit.CairnExtension;
-import io.cairn.server.support.RawClient;
+import io.cairn.testing.server.RawClient;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;

@@ -1,0 +1,150 @@
+package io.cairn.checks.benchmarks;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.bench.Main;
+import io.cairn.bench.process.Scratch;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/** Smoke-tests each benchmark, with counts that are too small for meaningful results. */
+class RunnerIT {
+    @TempDir
+    Path directory;
+
+    @Test
+    void comparesAllModes() throws Exception {
+        String printed =
+                run("compare --modes disk,memory-wal,memory,redis,redis-memory --rounds 1 --warmup 0 --requests 5000"
+                        + " --keys 1000 --clients 5 --settle 0");
+        assertTrue(printed.contains("SET P=1\n"), printed);
+        assertTrue(printed.contains("GET P=16\n"), printed);
+        assertEquals(4, count(printed, "memory-wal"), printed);
+    }
+
+    @Test
+    void comparesCollectionWorkloads() throws Exception {
+        String printed = run("compare --modes disk,redis --rounds 1 --warmup 0 --requests 5000 --clients 5 --settle 0"
+                + " --pipeline 16 --elements 200,1000 --workloads incr,mset,lpush,rpop,lrange_100,sadd,spop,hset,hgetall,zadd,"
+                + "zpopmin,zrange,zscore,zrank,zcount");
+        assertTrue(printed.contains("LRANGE_100 P=16 200\n"), printed);
+        assertTrue(printed.contains("ZCOUNT P=16 1,000\n"), printed);
+    }
+
+    @Test
+    void measuresRestartAfterKill() throws Exception {
+        String printed = run(
+                "restart --servers cairn,redis --keys 2000 --rounds 1 --write-millis 200 --baseline " + Scratch.root());
+        assertTrue(printed.contains("cairn"), printed);
+        assertTrue(printed.contains("baseline"), printed);
+    }
+
+    @Test
+    void countsTheRequestsOfTheFirstSeconds() throws Exception {
+        String printed = run("first-seconds --keys 2000 --seconds 2 --workloads set,hset");
+        assertTrue(printed.contains("HSET"), printed);
+    }
+
+    @Test
+    void measuresFullResyncForAllServerPairs() throws Exception {
+        String printed = run("fullsync --keys 2000 --rounds 1 --writers 3");
+        assertTrue(printed.contains("redis -> cairn"), printed);
+        assertTrue(printed.contains("cairn -> redis"), printed);
+    }
+
+    @Test
+    void comparesAFullResyncWithACopyOfTheFiles() throws Exception {
+        String printed = run("fullsync --pairs cairn-cairn --keys 2000 --json --rounds 1 --rate 100 --copy");
+        assertTrue(printed.contains("p99 of writers"), printed);
+        assertTrue(printed.contains("Copy of the primary's files"), printed);
+    }
+
+    @Test
+    void reconnectsReplicasWithoutFullResync() throws Exception {
+        String printed = run("partial --megabytes 3 --rounds 1 --stopped 1");
+        assertEquals(4, count(printed, "1 of 1"), printed);
+        assertEquals(4, count(printed, "(cut|killed) +3 "), printed); // the megabytes sent
+    }
+
+    @Test
+    void queriesLargeSortedSetAndDeletesLargeSet() throws Exception {
+        StringWriter out = new StringWriter();
+        CommandLine line = Main.commandLine().setOut(new PrintWriter(out));
+        String[] arguments = ("large --members 3000 --deleted 3000 --requests 20 --out "
+                        + directory.resolve("report.html"))
+                .split(" ");
+        assertEquals(0, line.execute(arguments), out.toString());
+        assertTrue(out.toString().contains("ZRANGE_BY_RANK"), out.toString());
+    }
+
+    @Test
+    void readsAndWritesDataLargerThanMemory() throws Exception {
+        String printed =
+                run("large-data --memory 0 --keys 2000 --size 100 --seconds 1 --clients 3 --mixes read,a,b,c,d,e,f"
+                        + " --distributions uniform,latest --rates max,50% --pipeline 2");
+        assertTrue(printed.contains("F latest P=2"), printed);
+    }
+
+    @Test
+    void comparesLargeDataWithAnotherCheckout() throws Exception {
+        String printed = run("large-data --memory 0 --keys 2000 --seconds 1 --clients 3 --mixes exists,expire --scan"
+                + " --distributions uniform --without-references --baseline " + System.getProperty("cairn.root"));
+        assertTrue(printed.matches("(?s).*SCAN of all keys.*baseline +2,000 .*"), printed);
+        assertTrue(printed.matches("(?s).*expire uniform P=1 +baseline .*"), printed);
+    }
+
+    @Test
+    void measuresManyKeysInAKeptDataset() {
+        String printed = print("scale --servers cairn --memory 0 --parts keys --keys 2000 --clients 3 --seconds 1"
+                + " --warmup 0 --data " + directory);
+        assertTrue(printed.contains("GET after the SETs"), printed);
+        assertTrue(Files.isDirectory(directory.resolve("cairn_string-2000x1-short")), printed);
+    }
+
+    @Test
+    void replicatesColdWritesOnASlowDisk() {
+        String printed = print("slow-disk --servers cairn --memory 0 --parts replica --disk slow --hashes 500"
+                + " --clients 3 --seconds 1 --warmup 0 --write-seconds 1");
+        assertTrue(printed.contains("500 keys compared"), printed);
+    }
+
+    @Test
+    void measuresEviction() throws Exception {
+        String printed = print("eviction --memory 0 --parts keys --keys 50000");
+        assertTrue(printed.contains("of the 2,500 that were read"), printed);
+    }
+
+    @Test
+    void refusesUnknownMode() {
+        CommandLine line = Main.commandLine().setErr(new PrintWriter(new StringWriter()));
+        assertEquals(2, line.execute("compare", "--modes", "tape"));
+    }
+
+    private static String print(String arguments) {
+        StringWriter out = new StringWriter();
+        int status = Main.commandLine().setOut(new PrintWriter(out)).execute(arguments.split(" "));
+        assertEquals(0, status, out.toString());
+        return out.toString();
+    }
+
+    private String run(String arguments) throws Exception {
+        Path report = directory.resolve("report.html");
+        String printed = print(arguments + " --out " + report);
+        String page = Files.readString(report);
+        assertTrue(page.contains("new Chart("), "the page draws charts");
+        assertFalse(page.contains("@DATA@") || page.contains("@LIBRARY@"), "the page is filled in");
+        assertFalse(page.contains("src=\"http"), "the page needs no network");
+        return printed;
+    }
+
+    private static int count(String text, String part) {
+        return text.split(part, -1).length - 1;
+    }
+}

@@ -1,0 +1,274 @@
+package io.cairn.checks.kubernetes;
+
+import static io.cairn.checks.kubernetes.ApiServer.objects;
+import static io.cairn.checks.kubernetes.ApiServer.text;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.gson.JsonObject;
+import io.cairn.server.tls.ClientTls;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.S3Server;
+import io.cairn.testing.tls.TestAuthority;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import javax.net.SocketFactory;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Installs the Helm chart into a real API server, and runs its pods as local processes; see {@link Release}. */
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+class ChartIT {
+    private static final String PASSWORD = "two words, \"quoted\" and $HOME";
+
+    private static ApiServer api;
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    Path directory;
+
+    @BeforeAll
+    static void start(@TempDir Path files) throws Exception {
+        assumeTrue(
+                new ProcessBuilder("unshare", "--mount", "true").start().waitFor() == 0, "it needs mount namespaces");
+        api = new ApiServer(files);
+        api.start();
+    }
+
+    @AfterAll
+    static void stop() {
+        if (api != null) {
+            api.close();
+        }
+    }
+
+    @Test
+    void oneNodeKeepsItsDataAndArchivesToABucket() throws Exception {
+        try (S3Server s3 = new S3Server(Files.createDirectory(directory.resolve("s3")));
+                Release release = new Release(api, "standalone", directory)) {
+            release.createSecret("auth", Map.of("password", PASSWORD));
+            release.createSecret(
+                    "s3",
+                    Map.of("AWS_ACCESS_KEY_ID", S3Server.ACCESS_KEY, "AWS_SECRET_ACCESS_KEY", S3Server.SECRET_KEY));
+            release.apply(
+                    "mode=standalone", "auth.secretName=auth", "backup.url=" + s3.url("db"), "backup.secretName=s3");
+            try (Writer writer = new Writer(release, SocketFactory.getDefault(), PASSWORD)) {
+                upgrade(release, writer);
+                restartAll(release, writer);
+                Pod pod = writer.primary();
+                Await.awaitText("backup_last_status:ok", () -> Writer.text(writer.call(pod, "INFO", "persistence")));
+                assertTrue(writer.call(pod, "BACKUP", "FLUSH") instanceof Long);
+                Program verify = pod.exec("cairn", "backup", "verify", s3.url("db/cairn-0"));
+                assertEquals(0, verify.awaitExit(), verify::toString);
+            }
+        }
+    }
+
+    @Test
+    void sentinelGroupLosesNoWrite() throws Exception {
+        try (Release release = new Release(api, "sentinel", directory);
+                Writer writer = install(release, "mode=sentinel")) {
+            upgrade(release, writer);
+            restartAll(release, writer);
+            deletePrimaryVolume(release, writer);
+
+            // A new Sentinel learns the group from the nodes, and the others do not count it twice.
+            release.kill("cairn-sentinel-0");
+            release.startAndStopPods();
+            release.awaitReady();
+            for (Pod sentinel : release.pods("sentinel")) {
+                Await.awaitText("slaves=2,sentinels=3", () -> Writer.text(writer.call(sentinel, "INFO", "sentinel")));
+            }
+        }
+    }
+
+    @Test
+    void clusterLosesNoWrite() throws Exception {
+        try (Release release = new Release(api, "cluster", directory);
+                Writer writer = install(release, "mode=cluster")) {
+            upgrade(release, writer);
+            restartAll(release, writer);
+            deletePrimaryVolume(release, writer);
+            awaitCluster(release, writer, 1);
+        }
+    }
+
+    @Test
+    void changingTheNumberOfShardsLosesNoWrite() throws Exception {
+        try (Release release = new Release(api, "shards", directory);
+                Writer writer = installWithoutTls(release, "shards=2")) {
+            awaitCluster(release, writer, 2);
+
+            // While the shard cannot be drained, Helm must not remove it.
+            for (int i = 0; i < 3; i++) {
+                release.kill("cairn-shard1-" + i);
+            }
+            refuses(release, "pre-upgrade hooks failed", "shards=1", "--timeout=3s");
+            assertEquals(2, release.statefulSets().size());
+            release.startAndStopPods();
+
+            release.apply("shards=1");
+            awaitCluster(release, writer, 1);
+
+            // The shard returns with the volumes that it has left.
+            release.apply("shards=2");
+            awaitCluster(release, writer, 2);
+        }
+    }
+
+    @Test
+    void installsOptionalObjectsAndRefusesUnsafeValues() throws Exception {
+        for (String kind : List.of("ServiceMonitor", "PrometheusRule")) {
+            api.succeed("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", """
+                    {"metadata": {"name": "%2$s.monitoring.coreos.com"}, "spec": {
+                        "group": "monitoring.coreos.com", "scope": "Namespaced", "names": {"kind": "%1$s", "plural": "%2$s"},
+                        "versions": [{"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema":
+                            {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}}
+                    """.formatted(
+                            kind, kind.toLowerCase(Locale.ROOT) + "s"));
+        }
+        try (Release release = new Release(api, "options", directory)) {
+            refuses(release, "auth.secretName is required");
+            refuses(release, "'shard' not allowed", "shard=2");
+            refuses(release, "/shards", "shards=0");
+            refuses(release, "at least 2 * minReplicasToAck + 1", "auth.enabled=false", "minReplicasToAck=2");
+
+            Program helm = release.attempt(
+                    "auth.enabled=false",
+                    "shards=3",
+                    "nodesPerShard=5",
+                    "antiAffinity=preferred",
+                    "monitoring.serviceMonitor=true",
+                    "monitoring.alertRules=true",
+                    "monitoring.labels.release=prometheus",
+                    "nodeSelector.disk=ssd",
+                    "tolerations[0].operator=Exists",
+                    "imagePullSecrets[0].name=registry",
+                    "priorityClassName=database",
+                    "podAnnotations.team=storage",
+                    "serviceAccountName=backup",
+                    "persistence.storageClass=fast");
+            assertEquals(0, helm.awaitExit(), helm::toString);
+            assertEquals(
+                    3,
+                    api.list(release.path("/apis/policy/v1", "poddisruptionbudgets"))
+                            .size());
+            String monitoring = "/apis/monitoring.coreos.com/v1";
+            assertEquals(
+                    "prometheus",
+                    text(api.get(release.path(monitoring, "servicemonitors/cairn")), "metadata.labels.release"));
+            JsonObject group = objects(api.get(release.path(monitoring, "prometheusrules/cairn")), "spec.groups")
+                    .get(0);
+            assertEquals("CairnDown", text(objects(group, "rules").get(0), "alert"));
+            // The local pods override this directive.
+            String configuration =
+                    api.get(release.path("/api/v1", "configmaps/cairn")).toString();
+            assertTrue(configuration.contains("metrics-bind *"), configuration);
+
+            refuses(release, "nodesPerShard cannot be lowered", "auth.enabled=false", "shards=3");
+            refuses(release, "mode cannot be changed", "auth.enabled=false", "mode=sentinel");
+
+            api.succeed(
+                    "PATCH",
+                    release.path("/apis/apps/v1", "statefulsets/cairn-shard1/status"),
+                    "{\"status\": {\"replicas\": 5, \"readyReplicas\": 4}}");
+            refuses(
+                    release,
+                    "cairn-shard1 has pods that are not ready",
+                    "auth.enabled=false",
+                    "shards=3",
+                    "nodesPerShard=5");
+            helm = release.attempt(
+                    "auth.enabled=false",
+                    "shards=3",
+                    "nodesPerShard=5",
+                    "persistence.storageClass=fast",
+                    "upgradeWhenNotReady=true",
+                    "--no-hooks");
+            assertEquals(0, helm.awaitExit(), helm::toString);
+        }
+    }
+
+    private static void refuses(Release release, String reason, String... settings) throws IOException {
+        Program helm = release.attempt(settings);
+        assertNotEquals(0, helm.awaitExit(), helm::toString);
+        assertTrue(helm.toString().contains(reason), helm::toString);
+    }
+
+    /** Installs the chart with a password and mutual TLS, and starts writing. */
+    private Writer install(Release release, String setting) throws Exception {
+        TestAuthority authority = new TestAuthority("CA");
+        TestAuthority.Issued issued = authority.issue("cairn");
+        authority.write(directory, "tls", issued);
+        release.createSecret(
+                "tls", Map.of("ca.crt", authority.pem(), "tls.crt", issued.pem(), "tls.key", issued.keyPem()));
+        release.createSecret("auth", Map.of("password", PASSWORD));
+        release.apply(setting, "auth.secretName=auth", "tls.secretName=tls", "tls.authClients=true");
+        SocketFactory sockets = ClientTls.context(
+                        directory + "/ca.crt", "", directory + "/tls.crt", directory + "/tls.key", false)
+                .getSocketFactory();
+        return new Writer(release, sockets, PASSWORD);
+    }
+
+    private static Writer installWithoutTls(Release release, String setting) throws IOException {
+        release.createSecret("auth", Map.of("password", PASSWORD));
+        release.apply(setting, "auth.secretName=auth");
+        return new Writer(release, SocketFactory.getDefault(), PASSWORD);
+    }
+
+    private static void upgrade(Release release, Writer writer) throws IOException {
+        writer.verify();
+        release.apply("config=memory-budget 256mb\nmaxclients 777");
+        for (Pod pod : release.pods("server")) {
+            assertEquals("777", Writer.text(((List<?>) writer.call(pod, "CONFIG", "GET", "maxclients")).get(1)));
+        }
+        writer.verify();
+    }
+
+    private static void restartAll(Release release, Writer writer) throws IOException {
+        for (String pod : release.podNames()) {
+            release.kill(pod);
+        }
+        release.startAndStopPods();
+        release.awaitReady();
+        writer.verify();
+    }
+
+    /** The empty pod returns at once, which is the dangerous case: no failover has happened yet. */
+    private static void deletePrimaryVolume(Release release, Writer writer) throws IOException {
+        Pod primary = awaitThreeMembers(writer);
+        release.kill(primary.name);
+        release.deleteVolume(primary.name);
+        release.startAndStopPods();
+        release.awaitReady();
+        writer.verify();
+        awaitThreeMembers(writer);
+    }
+
+    private static Pod awaitThreeMembers(Writer writer) throws IOException {
+        for (String field : List.of("counting_replicas:2", "quorum_members:3", "quorum_changing:0")) {
+            Await.awaitText(field, () -> Writer.text(writer.call(writer.primary(), "INFO", "replication")));
+        }
+        return writer.primary();
+    }
+
+    private static void awaitCluster(Release release, Writer writer, int shards) throws IOException {
+        assertEquals(3 * shards, release.pods("server").size());
+        for (Pod pod : release.pods("server")) {
+            for (String field : List.of("cluster_known_nodes:" + 3 * shards, "cluster_size:" + shards)) {
+                Await.awaitText(field, () -> Writer.text(writer.call(pod, "CLUSTER", "INFO")));
+            }
+        }
+        writer.verify();
+    }
+}

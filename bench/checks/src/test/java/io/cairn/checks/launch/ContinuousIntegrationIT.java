@@ -1,0 +1,70 @@
+package io.cairn.checks.launch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks how {@code .ci/run} counts and judges the results of its steps, which are stubs here. */
+final class ContinuousIntegrationIT {
+    @TempDir
+    private Path root;
+
+    @BeforeEach
+    void createPassingSteps() throws IOException {
+        Files.createDirectory(root.resolve(".ci"));
+        Files.copy(Path.of(System.getProperty("cairn.root"), ".ci/run"), root.resolve(".ci/run"));
+        Files.writeString(root.resolve(".ci/expected-skips"), "# A reason.\nSomeIT#expected\n");
+        stub("bin/cairn-test", """
+                [ "$1" = --full ] || exit 2
+                echo 'cairn: skipped: SomeIT#expected: on request'
+                echo 'cairn: 10 passed, 0 failed, 1 skipped'
+                """);
+        stub("bin/cairn-tour", "true");
+        stub("packaging/test", "echo 'cairn: 5 passed, 0 failed, 0 skipped'");
+    }
+
+    @Test
+    void expectedSkipIsNamedAndCounted() throws IOException {
+        assertResult(0, "cairn: skipped: SomeIT#expected: on request\ncairn: 16 passed, 0 failed, 1 skipped\n");
+    }
+
+    @Test
+    void unexpectedSkipFails() throws IOException {
+        stub("packaging/test", """
+                echo 'cairn: skipped: the image: no namespaces here'
+                echo 'cairn: 4 passed, 0 failed, 1 skipped'
+                """);
+        assertResult(1, "unexpected skip: the image: no namespaces here\ncairn: 15 passed, 1 failed, 1 skipped\n");
+    }
+
+    @Test
+    void stepThatFailsWithoutFailedTestsCountsAsOneFailure() throws IOException {
+        stub("bin/cairn-test", "echo 'cairn: 10 passed, 0 failed, 0 skipped'; exit 1");
+        stub("bin/cairn-tour", "false");
+        stub("packaging/test", "false");
+        assertResult(1, "cairn: 10 passed, 3 failed, 0 skipped\n");
+    }
+
+    private void stub(String name, String commands) throws IOException {
+        Path script = root.resolve(name);
+        Files.createDirectories(script.getParent());
+        Files.writeString(script, "#!/bin/sh\n" + commands + "\n");
+        assertTrue(script.toFile().setExecutable(true));
+    }
+
+    private void assertResult(int status, String lastLines) throws IOException {
+        Process process = new ProcessBuilder("bash", root.resolve(".ci/run").toString())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertTrue(output.endsWith(lastLines), output);
+        assertEquals(status, process.onExit().join().exitValue(), output);
+    }
+}

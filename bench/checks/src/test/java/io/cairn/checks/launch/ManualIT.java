@@ -1,0 +1,347 @@
+package io.cairn.checks.launch;
+
+import static io.cairn.testing.peer.Await.awaitText;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.PeerProgram;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.peer.S3Server;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.tls.TestAuthority;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.AnnotatedElementContext;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Executes the code blocks of the manual against the packaged jar; {@link ExampleRunner} has the rules. The commands come from the pages
+ * themselves. A test adds only what the text around them assumes, such as a running Redis server.
+ */
+class ManualIT {
+    private static final Set<String> WITH_OWN_TEST = Set.of(
+            "backup.md",
+            "cluster.md",
+            "failover.md",
+            "install.md",
+            "migration.md",
+            "monitoring.md",
+            "replication.md",
+            "security.md");
+    private static final Set<String> WITH_DIAGRAMS_ONLY = Set.of("architecture.md", "formats.md", "internals.md");
+    private static final String REDIS = "redis-server --dir /var/lib/redis";
+
+    @TempDir(factory = ManualIT.ShortPath.class)
+    Path directory;
+
+    private ExampleRunner examples;
+
+    @BeforeEach
+    void open() throws IOException {
+        examples = new ExampleRunner(directory);
+        Files.createDirectory(directory.resolve("var/lib/redis"));
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        examples.close();
+    }
+
+    static List<String> otherPages() throws IOException {
+        try (Stream<Path> pages = Files.list(Shell.ROOT.resolve("docs"))) {
+            return pages.map(page -> page.getFileName().toString())
+                    .filter(name -> name.endsWith(".md"))
+                    .filter(name -> !WITH_OWN_TEST.contains(name) && !WITH_DIAGRAMS_ONLY.contains(name))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource
+    void otherPages(String page) throws IOException {
+        examples.runPage("docs/" + page);
+    }
+
+    @Test
+    void readme() throws IOException {
+        examples.before("get trail:2", () -> awaitSuccessor(7001, 7002));
+        examples.runPage("README.md");
+        assertEquals("\"north ridge\"\n", examples.run("redis-cli -p 6380 get trail:1"));
+    }
+
+    /** Waits until both survivors of a shard know the same new primary, and that serves reads. */
+    private void awaitSuccessor(int one, int other) throws IOException {
+        try (RespClient first = examples.connect(one);
+                RespClient second = examples.connect(other)) {
+            Await.await(
+                    "a successor",
+                    () -> redirectsTo(first, second, examples.port(other))
+                            || redirectsTo(second, first, examples.port(one)));
+        }
+    }
+
+    private static boolean redirectsTo(RespClient replica, RespClient primary, int port) throws IOException {
+        return primary.call("EXISTS", "any") instanceof Long
+                && String.valueOf(replica.call("EXISTS", "any")).contains(":" + port);
+    }
+
+    @Test
+    void install() throws IOException {
+        Files.writeString(directory.resolve("primary.conf"), "dir var/lib\n");
+        examples.run("cairn-server primary.conf");
+        examples.run("cairn-server --port 6380 --dir /var/tmp/replica --replicaof 127.0.0.1 6379");
+        examples.substitute("-h PRIMARY", "-p 6379");
+        examples.substitute("-h REPLICA", "-p 6380");
+        examples.before("failover", () -> awaitOnlineReplica(6379));
+        examples.runPage("docs/install.md");
+        String rewritten = Files.readString(directory.resolve("primary.conf"));
+        assertTrue(rewritten.contains("replicaof"), rewritten);
+    }
+
+    private void awaitOnlineReplica(int port) throws IOException {
+        awaitText("state=online", () -> examples.run("redis-cli -p " + port + " info replication"));
+    }
+
+    /** The primary of a group of three loses its volume while one replica is down. */
+    @Test
+    void failover() throws IOException {
+        examples.run("cairn server --port 6379 --dir /var/tmp/lost --min-replicas-to-ack 1");
+        for (int port = 6380; port <= 6381; port++) {
+            examples.run("cairn server --port " + port + " --dir /var/tmp/" + port
+                    + " --min-replicas-to-ack 1 --replicaof 127.0.0.1 6379");
+        }
+        awaitText("quorum_members:3", () -> examples.run("redis-cli -p 6380 info replication"));
+        examples.stop(6381);
+        assertEquals("OK\n", examples.run("redis-cli -p 6379 set trail:1 north"));
+        examples.run("kill -9 %1");
+        examples.before(
+                "info replication",
+                () -> awaitText("quorum_state:electing", () -> examples.run("redis-cli -p 6379 info")));
+        examples.runPage("docs/failover.md");
+        awaitText("quorum_state:ok", () -> examples.run("redis-cli -p 6379 info"));
+        assertEquals("\"north\"\n", examples.run("redis-cli -p 6379 get trail:1"));
+    }
+
+    /** A member leaves its group and follows an empty primary, and its former data is opened. */
+    @Test
+    void replication() throws IOException {
+        try (RunningServer primary = RunningServer.start("--min-replicas-to-ack", "1");
+                RunningServer empty = RunningServer.start();
+                RunningServer member = RunningServer.start(
+                        "--dir",
+                        Files.createDirectory(directory.resolve("data")).toString(),
+                        "--replicaof",
+                        "127.0.0.1 " + primary.port());
+                RespClient toPrimary = new RespClient(primary.port());
+                RespClient toMember = new RespClient(member.port())) {
+            Await.awaitInfo(toPrimary, "counting_replicas:1");
+            toPrimary.succeed("SET", "trail:1", "north");
+            Await.awaitInStep(toPrimary, toMember);
+            toMember.succeed("REPLICAOF", "127.0.0.1", empty.port());
+            toMember.succeed("QUORUM", "LEAVE");
+            Await.await("the data is replaced", () -> toMember.succeed("DBSIZE").equals(0L));
+            Await.awaitInfo(toMember, "master_link_status:up");
+        }
+        try (Stream<Path> kept = Files.list(directory.resolve("data/replaced"))) {
+            examples.substitute(
+                    "20260301T120000Z-gen-000006",
+                    kept.findFirst().orElseThrow().getFileName().toString());
+        }
+        examples.runPage("docs/replication.md");
+        assertEquals("\"north\"\n", examples.run("redis-cli -p 7000 get trail:1"));
+    }
+
+    @Test
+    void security() throws Exception {
+        TestAuthority authority = new TestAuthority("manual");
+        authority.write(directory, "server", authority.issue("server"));
+        authority.write(directory, "client", authority.issue("client"));
+        examples.runPage("docs/security.md");
+    }
+
+    @Test
+    void monitoring() throws Exception {
+        TestAuthority authority = new TestAuthority("manual");
+        authority.write(directory, "server", authority.issue("server"));
+        authority.write(directory, "client", authority.issue("client"));
+        examples.runPage("docs/monitoring.md");
+        Files.createDirectories(directory.resolve("path/to"));
+        Path checkout = Files.createSymbolicLink(directory.resolve("path/to/cairn"), Shell.ROOT);
+        try (Shell shell = new Shell(Files.createDirectory(directory.resolve("prometheus")))) {
+            String checked = shell.run(new PeerProgram("promtool").path() + " check config ../prometheus.yml");
+            assertTrue(checked.contains("1 rule files found"), checked);
+        } finally {
+            Files.delete(checkout);
+        }
+    }
+
+    @Test
+    void migration() throws IOException {
+        examples.run(REDIS);
+        examples.run("redis-cli set trail:1 north");
+        examples.substitute("timeout 10000", "timeout " + Await.PATIENCE_MILLIS); // the machine may stall
+        examples.before("failover to 127.0.0.1 7000", () -> awaitOnlineReplica(6379));
+        examples.before("shutdown save", () -> removeCairn("replicated"));
+        examples.before("cairn load", () -> removeCairn("copied"));
+        examples.before("-p 6379 replicaof", () -> examples.run(REDIS));
+        examples.before("failover to 127.0.0.1 6379", () -> awaitOnlineReplica(7000));
+        examples.before("-p 7000 save", () -> {
+            awaitText("master_failover_state:no-failover", () -> examples.run("redis-cli -p 7000 info"));
+            examples.stop(6379);
+            examples.run("redis-cli -p 7000 replicaof no one");
+        });
+        examples.runPage("docs/migration.md");
+        assertEquals("\"north\"\n", examples.run("redis-cli get trail:1"));
+    }
+
+    /** Each way to migrate must bring the data, and the next one starts without a data directory. */
+    private void removeCairn(String newName) throws IOException {
+        assertEquals("\"north\"\n", examples.run("redis-cli -p 7000 get trail:1"));
+        examples.stop(7000);
+        Files.move(directory.resolve("var/tmp/cairn"), directory.resolve(newName));
+    }
+
+    /** The page starts one node, and the other five run in this process. */
+    @Test
+    void cluster() throws IOException {
+        List<RunningServer> nodes = new ArrayList<>();
+        try {
+            for (int port = 7001; port <= 7005; port++) {
+                RunningServer node = RunningServer.clusterNode();
+                nodes.add(node);
+                examples.mapPort(port, node.port());
+            }
+            examples.substitute(
+                    "NODE ID",
+                    "NODE " + nodes.get(0).cluster().topology().myself().id());
+            // If the machine stalls, the migration times out before it is cancelled.
+            examples.substitute(
+                    "CANCELSLOTMIGRATIONS", "CANCELSLOTMIGRATIONS 2>&1 | grep -E 'OK|No migrations ongoing'");
+            examples.before("--cluster check", this::awaitStableCluster);
+            try (RespClient target = examples.connect(7001)) {
+                // The migration must still be in progress when the page cancels it.
+                examples.before(
+                        "MIGRATESLOTS", () -> target.succeed("CLIENT", "PAUSE", Await.PATIENCE_MILLIS, "WRITE"));
+                examples.before("--dry-run", () -> {
+                    target.succeed("CLIENT", "UNPAUSE");
+                    awaitStableCluster();
+                });
+                examples.runPage("docs/cluster.md");
+            }
+        } finally {
+            for (RunningServer node : nodes) {
+                node.close();
+            }
+        }
+    }
+
+    private void awaitStableCluster() throws IOException {
+        for (int port = 7000; port <= 7005; port++) {
+            try (RespClient node = examples.connect(port)) {
+                awaitText("cluster_state:ok", () -> node.text("CLUSTER", "INFO"));
+                Await.await(
+                        "three replicas", () -> node.text("CLUSTER", "NODES").split("slave", -1).length == 4);
+                Await.await(
+                        "no migration in progress",
+                        () -> node.list("CLUSTER", "GETSLOTMIGRATIONS").stream()
+                                .allMatch(migration -> ((List<?>) migration)
+                                        .stream()
+                                                .anyMatch(field -> field instanceof byte[] text
+                                                        && new String(text, StandardCharsets.UTF_8)
+                                                                .matches("failed|cancelled"))));
+            }
+        }
+    }
+
+    @Test
+    void backup() throws IOException {
+        examples.before("cairn backup list", () -> awaitBaseBackup("redis-cli"));
+        examples.before("cairn backup flush -p", () -> {
+            examples.run("redis-cli set cart:7 boots");
+            examples.run("redis-cli flushall");
+        });
+        examples.before("--to-server", () -> {
+            assertEquals("\"boots\"\n", examples.run("redis-cli -p 6380 get cart:7"));
+            examples.stop(6380);
+        });
+        examples.before("-p 6390 shutdown", () -> {
+            assertEquals("\"boots\"\n", examples.run("redis-cli -p 6390 get cart:7"));
+            examples.run("cairn server --dir /var/tmp/drill --port 6390 --archive-dir /backup/cairn");
+            assertArchiveRefuses(6390);
+        });
+        examples.before("claim -p", () -> Files.move(directory.resolve("backup/cairn"), directory.resolve("gone")));
+        examples.before("cairn backup follow", () -> {
+            assertEquals("\"boots\"\n", examples.run("redis-cli get cart:7"));
+            examples.run("cairn backup flush");
+            examples.run(REDIS + " --requirepass secret");
+        });
+        examples.before("flush --socket", () -> awaitBaseBackup("redis-cli -s /backup/redis.replica/cairn.sock"));
+        try (S3Server s3 = new S3Server(directory.resolve("s3"))) {
+            prepareLostMachine(s3);
+            examples.runPage("docs/backup.md");
+        }
+    }
+
+    /** The server archives to a bucket, and then loses its data directory. */
+    private void prepareLostMachine(S3Server s3) throws IOException {
+        examples.mapPort(9000, URI.create(s3.endpoint()).getPort());
+        examples.substitute("https://", "http://");
+        examples.substitute("=KEY", "=" + S3Server.ACCESS_KEY);
+        examples.substitute("=SECRET", "=" + S3Server.SECRET_KEY);
+        examples.substitute("-R cairn:", "-R " + Files.getAttribute(directory, "unix:uid"));
+        examples.before("restore https:", () -> {
+            examples.run("redis-cli set cart:8 rope");
+            awaitFlush();
+            examples.run("kill -9 %1");
+            Files.move(directory.resolve("var/lib/cairn"), directory.resolve("lost"));
+        });
+        examples.before("exists cart:7", () -> {
+            assertEquals("\"rope\"\n", examples.run("redis-cli get cart:8"));
+            assertArchiveRefuses(6379);
+        });
+    }
+
+    private void assertArchiveRefuses(int port) throws IOException {
+        try (RespClient client = examples.connect(port)) {
+            String reply = String.valueOf(client.call("BACKUP", "FLUSH"));
+            assertTrue(reply.contains("belongs to another server"), reply);
+        }
+    }
+
+    private void awaitFlush() throws IOException {
+        try (RespClient client = examples.connect(6379)) {
+            Await.await("a base backup and its WAL", () -> client.call("BACKUP", "FLUSH") instanceof Long);
+        }
+    }
+
+    private void awaitBaseBackup(String client) throws IOException {
+        Await.await(
+                "a base backup",
+                () -> Long.parseLong(Await.field(examples.run(client + " info persistence"), "backup_last_time")) > 0);
+    }
+
+    /** Examples create Unix sockets, whose paths may have only 107 bytes. */
+    static final class ShortPath implements TempDirFactory {
+        @Override
+        public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext extension)
+                throws IOException {
+            return Files.createTempDirectory(Path.of("/tmp"), "cairn");
+        }
+    }
+}

@@ -1,0 +1,129 @@
+package io.cairn.checks.pages;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.cairn.bench.process.Scratch;
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Checks that the files, headings and classes to which the manual refers exist. */
+class ManualLinksTest {
+    private static final Path ROOT = Scratch.root().toAbsolutePath().normalize();
+    private static final List<String> TOP_LEVEL_PAGES =
+            List.of("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md");
+
+    /** The packages contain only these and the top-level pages, so a link to anything else would be broken there. */
+    private static final List<String> PACKAGED_PATHS = List.of("docs", "conf/cairn.conf", "conf/monitoring");
+
+    private static final Pattern RELATIVE_LINK = Pattern.compile("]\\((?!https?:)([^)]+)\\)");
+    private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
+
+    /** A capitalized word with a lower-case letter, in backticks and optionally followed by a member. */
+    private static final Pattern CLASS_NAME = Pattern.compile("`([A-Z]+[a-z][A-Za-z0-9]*)(\\.\\w+)?`");
+
+    private static final Set<String> NOT_CAIRN_CLASSES = Set.of("SSLEngine");
+
+    static List<String> pages() throws IOException {
+        try (Stream<Path> files = Files.list(ROOT.resolve("docs"))) {
+            Stream<String> docs =
+                    files.map(file -> "docs/" + file.getFileName()).filter(name -> name.endsWith(".md"));
+            return Stream.concat(TOP_LEVEL_PAGES.stream(), docs.sorted()).toList();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("pages")
+    void linksLeadToPackagedFilesAndExistingHeadings(String name) throws IOException {
+        Path page = ROOT.resolve(name);
+        List<String> broken = new ArrayList<>();
+        for (String link : matches(RELATIVE_LINK, page)) {
+            String[] parts = link.split("#", 2);
+            Path target =
+                    parts[0].isEmpty() ? page : page.resolveSibling(parts[0]).normalize();
+            if (!Files.exists(target)) {
+                broken.add(link + ": no such file");
+            } else if (!isPackaged(target)) {
+                broken.add(link + ": not in the packages");
+            } else if (parts.length == 2 && !anchors(target).contains(parts[1])) {
+                broken.add(link + ": no such heading");
+            }
+        }
+        assertEquals(List.of(), broken, name);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"docs/architecture.md", "docs/internals.md", "docs/formats.md"})
+    void namedClassesExist(String name) throws IOException {
+        List<String> named = matches(CLASS_NAME, ROOT.resolve(name));
+        assertFalse(named.isEmpty(), name);
+        Set<String> missing = new HashSet<>(named);
+        missing.removeAll(NOT_CAIRN_CLASSES);
+        missing.removeAll(topLevelClasses());
+        assertEquals(Set.of(), missing, name);
+    }
+
+    @Test
+    void readmeListsEveryPage() throws IOException {
+        List<String> unlisted = new ArrayList<>(pages());
+        unlisted.removeAll(matches(RELATIVE_LINK, ROOT.resolve("README.md")));
+        assertEquals(List.of("README.md"), unlisted);
+    }
+
+    private static boolean isPackaged(Path target) {
+        return Stream.concat(TOP_LEVEL_PAGES.stream(), PACKAGED_PATHS.stream())
+                .anyMatch(packaged -> target.startsWith(ROOT.resolve(packaged)));
+    }
+
+    /** The anchors that GitHub derives from the headings of a page. */
+    private static List<String> anchors(Path page) throws IOException {
+        return matches(HEADING, page).stream()
+                .map(heading -> heading.toLowerCase(Locale.ROOT)
+                        .replaceAll("[^\\w -]", "")
+                        .replace(' ', '-'))
+                .toList();
+    }
+
+    private static List<String> matches(Pattern pattern, Path page) throws IOException {
+        return pattern.matcher(Files.readString(page))
+                .results()
+                .map(match -> match.group(1))
+                .toList();
+    }
+
+    private static Set<String> topLevelClasses() throws IOException {
+        Set<String> names = new HashSet<>();
+        Files.walkFileTree(ROOT, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+                boolean isOutput = directory.endsWith("target") || directory.endsWith(".git");
+                return isOutput ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                String name = file.getFileName().toString();
+                if (name.endsWith(".java")) {
+                    names.add(name.substring(0, name.lastIndexOf('.')));
+                }
+                return FileVisitResult.CONTINUE;
+            }
+        });
+        return names;
+    }
+}

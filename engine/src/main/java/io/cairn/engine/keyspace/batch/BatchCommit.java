@@ -1,0 +1,192 @@
+package io.cairn.engine.keyspace.batch;
+
+import io.cairn.engine.keyspace.event.ChangeListener;
+import io.cairn.engine.keyspace.state.AccessTable;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Commit;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.LiveSize;
+import io.cairn.engine.keyspace.state.RowSizes;
+import io.cairn.engine.keyspace.state.StepObserver;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.RowStore;
+import java.util.ArrayList;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns the changes of a {@link CommandBatch} into the {@link Commit} that its keyspace executes.
+ *
+ * <p><i>Confined to the owning batch's thread.</i>
+ */
+final class BatchCommit implements Commit {
+    private final EngineContext context;
+    private final int owner;
+    private final BatchEffects log;
+    private final MetaOverlay metas;
+    private final RowOverlays elements;
+    private final DroppedVersions trash;
+    private final BatchLayout layout;
+    private final BatchEvents events;
+    private final BatchDependencies dependencies;
+
+    private @Nullable RowStore store; // the store that created the row batch
+    private @Nullable RowBatch rows;
+    private long replayedTo;
+    private long nowMillis;
+    private boolean exclusive;
+    private boolean changesLibraries;
+    private boolean serves;
+    private @Nullable LiveSize size;
+    private LiveSize.@Nullable Change sizeChange;
+
+    /** Creates the commit for the given components of the batch with ID {@code owner}. */
+    BatchCommit(
+            EngineContext context,
+            int owner,
+            BatchEffects log,
+            MetaOverlay metas,
+            RowOverlays elements,
+            DroppedVersions trash,
+            BatchLayout layout,
+            BatchEvents events,
+            BatchDependencies dependencies) {
+        this.context = context;
+        this.owner = owner;
+        this.log = log;
+        this.metas = metas;
+        this.elements = elements;
+        this.trash = trash;
+        this.layout = layout;
+        this.events = events;
+        this.dependencies = dependencies;
+    }
+
+    /** Declares that the batch's owner serves the clients that are blocked on its keys. */
+    void serves() {
+        serves = true;
+    }
+
+    /** Serializes the batch's current changes. {@code isExclusive} means that the batch runs in exclusive mode. */
+    Commit of(Keyspace current, long replayed, long now, boolean isExclusive) {
+        replayedTo = replayed;
+        nowMillis = now;
+        exclusive = isExclusive;
+        changesLibraries = !elements.of(Family.SYSTEM).isEmpty();
+        RowBatch into = rows;
+        if (into == null || store != current.store()) {
+            store = current.store();
+            into = current.store().newBatch();
+            rows = into;
+        }
+        metas.writeTo(into, trash, entry -> isFlushed(current.state(), entry));
+        elements.drainTo(into, context.watches().listeners());
+        size = current.liveSize();
+        LiveSize.Change change = size == null ? null : new LiveSize.Change(new RowSizes(), new ArrayList<>(0));
+        sizeChange = change;
+        trash.writeTo(into, layout.emptied(current.state()), change);
+        AccessTable table = context.accessTable();
+        if (table != null || change != null) {
+            account(current.state(), table, change);
+        }
+        return this;
+    }
+
+    /** Records the changes for eviction on disk. */
+    private void account(AppliedState state, @Nullable AccessTable table, LiveSize.@Nullable Change change) {
+        for (int i = 0; i < metas.size(); i++) {
+            MetaOverlay.Entry entry = metas.entry(i);
+            byte[] left = entry.changed() && isFlushed(state, entry) ? null : entry.row;
+            if (entry.changed() && table != null) {
+                table.committed(entry.hash, entry.original, left);
+            }
+            if (entry.changed() && change != null) {
+                change.sizes().addKey(-1, entry.key.length, entry.original);
+                change.sizes().addKey(1, entry.key.length, left);
+            }
+        }
+        if (change != null) {
+            elements.of(Family.ROWS).addChanges(change.sizes());
+            elements.of(Family.SCORES).addChanges(change.sizes());
+        }
+    }
+
+    private boolean isFlushed(AppliedState state, MetaOverlay.Entry entry) {
+        return exclusive && layout.database(state, entry.namespace, entry.key) < 0;
+    }
+
+    /** Releases the rows, which may be large, since the next batch may be a long time away. */
+    void clear() {
+        size = null;
+        sizeChange = null;
+        RowBatch used = rows;
+        if (used != null && used.size() > 0) {
+            used.clear();
+        }
+    }
+
+    @Override
+    public RowBatch rows() {
+        RowBatch made = rows;
+        if (made == null) {
+            throw new IllegalStateException("no commit has been prepared");
+        }
+        return made;
+    }
+
+    @Override
+    public BatchEffects log() {
+        return log;
+    }
+
+    @Override
+    public long replayedTo() {
+        return replayedTo;
+    }
+
+    @Override
+    public long nowMillis() {
+        return nowMillis;
+    }
+
+    @Override
+    public boolean isPrimary() {
+        return context.primary();
+    }
+
+    @Override
+    public StepObserver steps() {
+        return context.steps();
+    }
+
+    @Override
+    public void count(AppliedState state) {
+        if (log.size() > 0) {
+            dependencies.logged(state, changesLibraries);
+        }
+        layout.commitTo(state);
+        events.added(metas.countInto(state, exclusive, entry -> isFlushed(state, entry)));
+    }
+
+    @Override
+    public void begins() {
+        context.publishing = owner;
+    }
+
+    @Override
+    public void ends() {
+        metas.notifyChanges(context.watches());
+        ChangeListener elsewhere = serves ? ChangeListener.NONE : context.changes();
+        metas.notifyChanges(elsewhere);
+        layout.notifyChanges(elsewhere);
+        context.publishing = 0;
+    }
+
+    @Override
+    public void committed(long offset) {
+        if (size != null && sizeChange != null) {
+            size.committed(sizeChange, context.keyspace().state());
+        }
+        events.committed(offset, replayedTo);
+    }
+}

@@ -1,0 +1,138 @@
+package io.cairn.engine.keyspace.batch;
+
+import io.cairn.engine.keyspace.state.Commit;
+import io.cairn.engine.rows.RowChanges;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The commands that a batch will append to the WAL: the effects of the current atomic unit and the encoded bytes of the
+ * closed units.
+ *
+ * <p>A unit with more than one effect is wrapped in MULTI and EXEC. A SELECT is written wherever the database changes.
+ * The stream's database before the batch is known only at commit, so the first database is reported ({@link #firstDb})
+ * rather than written.
+ *
+ * <p><i>Confined to the owning batch's thread.</i>
+ */
+final class BatchEffects implements Commit.Log {
+    private record Effect(int db, byte[][] args) {}
+
+    /** A savepoint for rollback. */
+    record Mark(int bytes, int firstDb, int db, int effects, long changes) {
+        static final Mark EMPTY = new Mark(0, -1, -1, 0, 0);
+    }
+
+    private final LogBuffer bytes;
+    private List<Effect> effects = new ArrayList<>();
+    private int firstDb = -1;
+    private int db = -1;
+    private long changes;
+
+    BatchEffects(LogBuffer bytes) {
+        this.bytes = bytes;
+    }
+
+    @Override
+    public int size() {
+        return bytes.size();
+    }
+
+    @Override
+    public List<ByteBuffer> parts() {
+        return bytes.parts();
+    }
+
+    @Override
+    public int firstDb() {
+        return firstDb;
+    }
+
+    @Override
+    public int db() {
+        return db;
+    }
+
+    int effects() {
+        return effects.size();
+    }
+
+    void effect(int ofDb, byte[]... args) {
+        effects.add(new Effect(ofDb, args));
+    }
+
+    /** Returns the number of changes that the commands have reported. */
+    long changes() {
+        return changes;
+    }
+
+    void changed(long more) {
+        changes += more;
+    }
+
+    void close() {
+        int count = effects.size();
+        if (count == 0) {
+            return;
+        }
+        if (count > 1) {
+            bytes.expect(effects.stream()
+                    .mapToLong(effect -> LogBuffer.copiedBytes(effect.args()))
+                    .sum());
+            select(effects.get(0).db());
+            bytes.appendMulti();
+        }
+        for (int i = 0; i < count; i++) {
+            Effect effect = effects.get(i);
+            select(effect.db());
+            bytes.append(effect.args());
+        }
+        if (count > 1) {
+            bytes.appendExec();
+        }
+        if (count > RowChanges.KEPT) {
+            effects = new ArrayList<>();
+        } else {
+            effects.clear();
+        }
+    }
+
+    private void select(int next) {
+        if (firstDb < 0) {
+            firstDb = next;
+        } else if (next != db) {
+            bytes.appendSelect(next);
+        }
+        db = next;
+    }
+
+    void outOfBand(byte[]... args) {
+        bytes.append(args);
+    }
+
+    /** Sets the database selected at the end without writing a SELECT. */
+    void selected(int dbAfter) {
+        db = dbAfter;
+    }
+
+    Mark mark() {
+        return new Mark(bytes.size(), firstDb, db, effects.size(), changes);
+    }
+
+    void rollback(Mark mark) {
+        bytes.truncate(mark.bytes());
+        firstDb = mark.firstDb();
+        db = mark.db();
+        changes = mark.changes();
+        effects.subList(mark.effects(), effects.size()).clear();
+    }
+
+    void clear() {
+        bytes.clear();
+        effects.clear();
+        firstDb = -1;
+        db = -1;
+        changes = 0;
+    }
+}

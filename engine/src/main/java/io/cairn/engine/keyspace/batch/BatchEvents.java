@@ -1,0 +1,106 @@
+package io.cairn.engine.keyspace.batch;
+
+import io.cairn.engine.keyspace.event.Announcement;
+import io.cairn.engine.keyspace.event.Event;
+import io.cairn.engine.keyspace.event.KeyEvent;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The announcements that a batch publishes when it commits: enabled keyspace events and pub/sub messages.
+ *
+ * <p>They are rolled back with the command that caused them. A batch that replays WAL written before this process
+ * opened it publishes nothing, because those announcements have already been delivered.
+ *
+ * <p><i>Confined to the owning batch's thread.</i>
+ */
+public final class BatchEvents {
+    private static final Logger LOG = LoggerFactory.getLogger(BatchEvents.class);
+
+    private final EngineContext context;
+    private final List<Announcement> queued = new ArrayList<>();
+    private int wanted;
+    private int expired;
+    private int addedExpires;
+
+    BatchEvents(EngineContext context) {
+        this.context = context;
+    }
+
+    /** Returns whether events of this class are enabled. */
+    public boolean wants(Event kind) {
+        return (wanted & kind.bit()) != 0;
+    }
+
+    /** Queues an event if its class is enabled. */
+    public void notify(Event kind, String name, int db, byte[] key) {
+        if ((wanted & kind.bit()) != 0) {
+            queued.add(new KeyEvent(kind, name, db, key));
+        }
+    }
+
+    /** Counts an expired key and queues its event. */
+    void expired(int db, byte[] key) {
+        expired++;
+        notify(Event.EXPIRED, "expired", db, key);
+    }
+
+    /** Records how many keys gained a TTL in the commit. */
+    void added(int expiring) {
+        addedExpires = expiring;
+    }
+
+    /** Returns and resets the number of keys that gained a TTL in the last commit with changes. */
+    public int takeAddedExpires() {
+        int added = addedExpires;
+        addedExpires = 0;
+        return added;
+    }
+
+    /** Queues another kind of announcement. */
+    public void announce(Announcement announcement) {
+        queued.add(announcement);
+    }
+
+    void begin() {
+        wanted = context.wantedEvents();
+    }
+
+    /** Returns the number of queued announcements. */
+    public int size() {
+        return queued.size();
+    }
+
+    /** Returns a savepoint for {@link #rollback}. */
+    long mark() {
+        return (long) expired << Integer.SIZE | queued.size();
+    }
+
+    void rollback(long mark) {
+        expired = (int) (mark >>> Integer.SIZE);
+        int size = (int) mark;
+        if (queued.size() > size) {
+            queued.subList(size, queued.size()).clear();
+        }
+    }
+
+    /** Publishes the announcements. Called after the commit, while the stripes are still held. */
+    void committed(long offset, long replayedTo) {
+        context.expired(expired);
+        expired = 0;
+        if (queued.isEmpty()) {
+            return;
+        }
+        if (replayedTo < 0 || replayedTo > context.announcedTo()) {
+            try {
+                context.announcements().announce(queued, offset);
+            } catch (RuntimeException | Error e) {
+                // The commit has succeeded and must not be reported as failed.
+                LOG.error("failed to notify subscribers", e);
+            }
+        }
+        queued.clear();
+    }
+}

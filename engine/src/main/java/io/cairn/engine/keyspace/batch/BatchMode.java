@@ -1,0 +1,115 @@
+package io.cairn.engine.keyspace.batch;
+
+import io.cairn.engine.keyspace.MetaRow;
+
+/**
+ * The clock of a {@link CommandBatch} and the origin of its commands: clients, a replication stream or an import
+ * source. These determine which keys count as expired and what may be written.
+ *
+ * <p><i>Confined to the batch's thread.</i>
+ */
+public final class BatchMode {
+    private final EngineContext context;
+    private long nowMillis;
+    private boolean stream;
+    private boolean importing;
+    private boolean quiet;
+    private boolean quietWrites;
+    private boolean lacksReplicas;
+
+    BatchMode(EngineContext context) {
+        this.context = context;
+    }
+
+    void begin() {
+        lacksReplicas = context.committed().lacksReplicas();
+    }
+
+    /**
+     * Returns whether writes are refused because too few replicas can confirm them. The answer is fixed when the batch
+     * begins, so it does not change during a script.
+     */
+    public boolean lacksReplicas() {
+        return lacksReplicas;
+    }
+
+    void clock(long millis) {
+        nowMillis = millis;
+    }
+
+    boolean isQuiet() {
+        return quiet;
+    }
+
+    boolean areWritesQuiet() {
+        return quietWrites;
+    }
+
+    /**
+     * The time that stored expiry times are compared with. Nothing is expired for a replication stream or an import
+     * source: their commands ran earlier on another server, which also sends the deletions.
+     */
+    public long expiryClockMillis() {
+        return stream || importing ? Long.MIN_VALUE : nowMillis;
+    }
+
+    /** Whether a command that sets this expiry time deletes the key or field instead, because the time has passed. */
+    public boolean expiresImmediately(long expireAtMillis) {
+        return expireAtMillis <= nowMillis && !stream && !context.importMode();
+    }
+
+    /** Whether a key has expired, and is therefore invisible to commands. */
+    boolean isHidden(byte[] row) {
+        long expireAtMillis = MetaRow.expireAtMillis(row);
+        return expireAtMillis != MetaRow.NO_EXPIRY && expireAtMillis <= expiryClockMillis();
+    }
+
+    long nowMillis() {
+        return nowMillis;
+    }
+
+    /**
+     * Sets streaming mode, which applies a primary's stream or replays the WAL: expired keys count as live, and no
+     * effects are logged.
+     */
+    public void streaming(boolean applying) {
+        stream = applying;
+    }
+
+    /** Returns whether the batch is in streaming mode. */
+    public boolean isStreaming() {
+        return stream;
+    }
+
+    /**
+     * Sets whether the current command is an import source's (see {@link #expiryClockMillis}), and returns the previous
+     * value.
+     */
+    public boolean importing(boolean now) {
+        boolean before = importing;
+        importing = now;
+        return before;
+    }
+
+    /** Sets whether subsequent reads leave the keys' LRU and LFU state unchanged. */
+    public void quiet(boolean now) {
+        quietWrites = now;
+        quiet = now || context.usageForm().changesOnly();
+    }
+
+    /** Returns whether a read-only command may update a key as a side effect, such as to cache a result. */
+    public boolean mayWrite() {
+        return stream || mayLog() && !lacksReplicas;
+    }
+
+    private boolean mayLog() {
+        return context.primary() && context.writeError() == null;
+    }
+
+    /**
+     * Returns whether commands that change no data are logged for replicas, which starts once a replica has connected.
+     */
+    public boolean mayLogMessage() {
+        return stream || mayLog() && context.isFollowed();
+    }
+}

@@ -1,0 +1,306 @@
+package io.cairn.engine.keyspace.batch;
+
+import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.rows.LargeRows;
+import io.cairn.engine.rows.Need;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.WouldBlockException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resources that a command needs but did not declare: key locks, heap, exclusive mode, or a thread that may block. The
+ * command either gets the resource immediately or is aborted and retried once it is available.
+ *
+ * <p><i>Confined to the batch's thread.</i>
+ */
+public final class BatchNeeds {
+    /** Up to this many bytes may be read, or changed, without a heap reservation. */
+    static final int SMALL_BYTES = LargeRows.THRESHOLD_BYTES;
+
+    /** The most rows that an atomic unit may visit on an event loop. More would take too long even in memory. */
+    public static final int ROWS_ON_LOOP_MAX = 8192;
+
+    /** A large row is on the heap twice: as it was read, and as the part that the command extracts. */
+    private static final int ROW_COPIES = 2;
+
+    /** A key that must be locked before the command is retried. */
+    public record Key(DbKey key) implements Need {}
+
+    /** A larger heap reservation than the command was granted, for large values and changes. */
+    public record Heap(long bytes) implements Need {}
+
+    private final CommandBatch batch;
+    private long heapBytes;
+    private long givenHeapBytes = Long.MAX_VALUE;
+    private int rowsLeft = Integer.MAX_VALUE; // rows that the current unit may still visit on an event loop
+    private long changedBytes; // heap held by the batch's changes until it ends
+    private long loadedBytes; // the part of changedBytes that a rollback does not release
+    private long coveredBytes = Long.MAX_VALUE; // changedBytes may grow to this before more is requested
+    private long sharedBytes; // taken from the shared heap
+    private boolean isLimited; // coveredBytes cannot be raised
+
+    BatchNeeds(CommandBatch batch) {
+        this.batch = batch;
+    }
+
+    void beginUnit() {
+        rowsLeft = ROWS_ON_LOOP_MAX;
+        coveredBytes = changedBytes + SMALL_BYTES;
+    }
+
+    /** Makes a replayed unit fail with {@link BatchTooLargeException} if it holds more than this much heap. */
+    public void limitUnit(long maxBytes) {
+        coveredBytes = changedBytes + maxBytes;
+        isLimited = true;
+    }
+
+    void endUnit() {
+        isLimited = false;
+        coveredBytes = Long.MAX_VALUE;
+        rowsLeft = Integer.MAX_VALUE;
+    }
+
+    /** Counts a visited row, which catches long scans that were not {@linkplain #expectRows declared}. */
+    void countRow() {
+        if (--rowsLeft < 0) {
+            rowsLeft = Integer.MAX_VALUE;
+            runsLong();
+        }
+    }
+
+    private void runsLong() {
+        if (!batch.mayWaitForDisk()) {
+            throw WouldBlockException.INSTANCE;
+        }
+        batch.avoidDiskUnderLock(false);
+    }
+
+    /** Counts an element row that is set or deleted, both as a visited row and as a change. */
+    void countRowChange(byte[] key, byte[] row) {
+        countRow();
+        count(ChangeBytes.ofRow(key, row));
+    }
+
+    /** Counts an in-place edit of a row. */
+    void countEdit() {
+        count(ChangeBytes.EDIT);
+    }
+
+    /** Counts a key that is set or deleted. */
+    void countKeyChange(byte[] key, byte @Nullable [] row) {
+        count(ChangeBytes.ofKey(key, row));
+    }
+
+    /**
+     * Stops counting the earlier changes that a nested command has superseded. The command itself is retained until it
+     * is logged, so its overhead remains counted.
+     */
+    void countSuperseded(long bytes) {
+        count(-Math.max(0, bytes - ChangeBytes.KEY));
+    }
+
+    /** Counts the stored row of a key that is loaded for writing. The batch keeps it even after a rollback. */
+    void countLoaded(byte[] row) {
+        loadedBytes += row.length;
+        count(row.length);
+    }
+
+    /**
+     * Counts the arguments of a command that a script or the server has built, which are retained until the commit. A client's arguments have
+     * already been reserved by its connection.
+     */
+    public void countBrought(byte[][] args) {
+        long bytes = 0;
+        for (byte[] arg : args) {
+            bytes += arg.length;
+        }
+        count(bytes);
+    }
+
+    /**
+     * Counts heap that the batch holds until it ends. A negative amount releases it and never triggers a reservation.
+     */
+    void count(long bytes) {
+        changedBytes += bytes;
+        if (changedBytes > coveredBytes && bytes > 0) {
+            requireHeapForChanges();
+        }
+    }
+
+    /**
+     * Reserves shared heap for the changes without waiting, because the batch holds keys that others may need. The
+     * server's own background work opens no unit and therefore reserves nothing.
+     *
+     * @throws WouldBlockException if not enough is free now, or on an event loop; the command must be aborted
+     * @throws BatchTooLargeException if the amount exceeds the total budget
+     */
+    private void requireHeapForChanges() {
+        if (isLimited) {
+            throw new BatchTooLargeException(coveredBytes);
+        }
+        boolean force = batch.mode().isStreaming(); // a replayed command has already succeeded and cannot be refused
+        long needed = heapBytes + changedBytes;
+        long max = maxHeapBytes();
+        if (needed > max && !force) {
+            throw new BatchTooLargeException(max);
+        }
+        if (!batch.mayWaitForDisk()) {
+            throw WouldBlockException.INSTANCE;
+        }
+        long more = changedBytes - coveredBytes + SMALL_BYTES;
+        if (needed > givenHeapBytes || force) {
+            if (!batch.context().sharedHeap().take(more, force)) {
+                throw new WouldBlockException(new Heap(needed + SMALL_BYTES));
+            }
+            sharedBytes += more;
+        }
+        coveredBytes += more;
+    }
+
+    /** Returns whether the batch has changed so much that it should commit before the next command. */
+    public boolean isFull() {
+        return changedBytes > SMALL_BYTES;
+    }
+
+    /** Returns the estimated heap that the batch holds until it ends. */
+    public long uncommittedBytes() {
+        return changedBytes;
+    }
+
+    /** The heap that a rollback can release. */
+    long changedBytes() {
+        return changedBytes - loadedBytes;
+    }
+
+    /** Restores the counters after a rollback. */
+    void rollback(long changed, long held) {
+        changedBytes = changed + loadedBytes;
+        heapBytes = held;
+    }
+
+    /**
+     * Locks the stripe of a key.
+     *
+     * @throws WouldBlockException if another batch holds it; the command must be aborted
+     */
+    public void require(int db, byte[] key) {
+        boolean isNew = batch.isolation().isNew(db, key);
+        if (!batch.tryLock(db, key)) {
+            throw new WouldBlockException(new Key(new DbKey(db, key)));
+        }
+        if (isNew) {
+            batch.isolation().locked(db, key);
+        }
+    }
+
+    /**
+     * Declares how many rows the command is about to visit.
+     *
+     * @throws WouldBlockException if that is too many for an event loop; the command must be aborted
+     */
+    public void expectRows(long count) {
+        if (count > ROWS_ON_LOOP_MAX) {
+            runsLong();
+        }
+    }
+
+    /**
+     * Requires exclusive mode.
+     *
+     * @throws WouldBlockException if the batch is not exclusive; the command must be aborted
+     */
+    public void requireExclusive() {
+        if (!batch.isExclusive()) {
+            throw new WouldBlockException(Need.Place.EXCLUSIVE);
+        }
+    }
+
+    /**
+     * Requires everything that a later step could be aborted for, before an effect that cannot be rolled back.
+     *
+     * @throws WouldBlockException if the batch lacks exclusive mode or the whole heap budget; the command must be
+     *     aborted
+     */
+    public void requireNoRetry() {
+        if (givenHeapBytes < maxHeapBytes()) {
+            throw new WouldBlockException(new Heap(maxHeapBytes()));
+        }
+        requireExclusive();
+    }
+
+    /**
+     * Reserves heap for a value that is about to be read in full. Event loops never get a reservation, since they
+     * should not spend time on large values.
+     *
+     * @throws WouldBlockException if the command has not been granted enough; it must be aborted
+     * @throws StorageException if the amount exceeds the total budget
+     */
+    public void requireHeap(long bytes) {
+        if (bytes <= SMALL_BYTES) {
+            return;
+        }
+        long needed = heapBytes + bytes;
+        if (needed <= givenHeapBytes && batch.mayWaitForDisk()) {
+            heapBytes = needed;
+            return;
+        }
+        long max = maxHeapBytes();
+        if (needed > max) {
+            throw new StorageException("OOM heap budget exceeded: the limit is " + max + " bytes of large values");
+        }
+        throw new WouldBlockException(new Heap(needed));
+    }
+
+    /** Returns the heap granted to each command for large values. */
+    public long givenBytes() {
+        return givenHeapBytes;
+    }
+
+    /** Returns the heap bytes that the command has reserved so far. */
+    public long heldBytes() {
+        return heapBytes;
+    }
+
+    /** Reduces the command's reservation to the given number of bytes. */
+    public void heldBytes(long left) {
+        heapBytes = left;
+    }
+
+    /** Reserves heap for exactly {@code chunks} small elements, as {@link #requireHeap} does. */
+    public void requireHeapForChunks(long chunks) {
+        requireHeap(chunks * HeapReservation.CHUNK_BYTES);
+    }
+
+    /** Starts an incremental reservation for an expected number of small elements. */
+    public HeapReservation gather(long chunks) {
+        return new HeapReservation(this, chunks);
+    }
+
+    long maxHeapBytes() {
+        return batch.context().maxHeapBytes();
+    }
+
+    /**
+     * Makes large row reads on the calling thread reserve heap too. The thread must belong to this batch permanently.
+     */
+    public void requireHeapForRows() {
+        LargeRows.ask(bytes -> requireHeap(ROW_COPIES * bytes));
+    }
+
+    /** Sets the heap that each of the following commands may use for large values. */
+    public void grantHeap(long bytes) {
+        givenHeapBytes = bytes;
+        heapBytes = 0;
+    }
+
+    void endBatch() {
+        endUnit();
+        changedBytes = 0;
+        loadedBytes = 0;
+        if (sharedBytes > 0) {
+            batch.context().sharedHeap().releaseBytes(sharedBytes);
+            sharedBytes = 0;
+        }
+        heapBytes = 0;
+    }
+}

@@ -1,0 +1,108 @@
+package io.cairn.engine.keyspace.batch;
+
+import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.rows.Need;
+import io.cairn.engine.rows.WouldBlockException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a script or transaction serializable where the locks of its keys are not enough.
+ *
+ * <ul>
+ *   <li><b>The keyspace.</b> Key counts and iterations depend on keys that do not exist yet, so they need the locks of
+ *       all keys. {@link WholeDatabases} and {@link KeyWalk} check this, which covers every command that is built on
+ *       them.
+ *   <li><b>The clock</b> is frozen when the unit begins, after its declared keys are locked. An undeclared key that is
+ *       locked later may have been written by a unit that read a later time. A unit that reads the clock is then
+ *       retried with that key locked in advance, so the times that are stored in a key never decrease.
+ * </ul>
+ *
+ * <p><i>Confined to the batch's thread.</i>
+ */
+public final class Isolation {
+    private final CommandBatch batch;
+    private final AtomicLong latestReadMicros; // of all batches
+
+    private boolean active;
+    private long frozenMicros;
+    private boolean hasReadClock;
+    private @Nullable DbKey lateKey;
+
+    Isolation(CommandBatch batch, AtomicLong latestReadMicros) {
+        this.batch = batch;
+        this.latestReadMicros = latestReadMicros;
+    }
+
+    /** Begins a script or transaction, and freezes the clock of the batch at the current time. */
+    public void begin() {
+        active = true;
+        frozenMicros = wallMicros();
+        batch.begin(frozenMicros / 1000);
+    }
+
+    /** Ends the script or transaction, before its keys are released. */
+    public void end() {
+        if (hasReadClock) {
+            latestReadMicros.accumulateAndGet(frozenMicros, Math::max);
+        }
+        active = false;
+        hasReadClock = false;
+        lateKey = null;
+    }
+
+    /** Whether a script or transaction is running. */
+    public boolean isActive() {
+        return active;
+    }
+
+    /**
+     * The Unix time in microseconds, which is frozen within a script or transaction.
+     *
+     * @throws WouldBlockException if the unit must be retried
+     */
+    public long readClock() {
+        if (!active) {
+            return wallMicros();
+        }
+        hasReadClock = true;
+        checkClock();
+        return frozenMicros;
+    }
+
+    /** Whether {@link #locked} must be called once the key is locked. */
+    boolean isNew(int db, byte[] key) {
+        return active && lateKey == null && !batch.holds(db, key);
+    }
+
+    /** Notes that the unit has locked an undeclared key. */
+    void locked(int db, byte[] key) {
+        long latest = latestReadMicros.get();
+        if (latest > frozenMicros && latest <= wallMicros()) { // if the system clock was set back, a retry cannot help
+            lateKey = new DbKey(db, key);
+            checkClock();
+        }
+    }
+
+    private void checkClock() {
+        if (hasReadClock && lateKey != null) {
+            throw new WouldBlockException(new BatchNeeds.Key(lateKey));
+        }
+    }
+
+    /**
+     * Is called before keys are counted or iterated.
+     *
+     * @throws WouldBlockException if a script or transaction must be retried with all keys locked
+     */
+    void readsKeyspace() {
+        if (active && !batch.holdsAllKeys()) {
+            throw new WouldBlockException(Need.Place.ALL_KEYS);
+        }
+        batch.dependencies().readsKeyspace();
+    }
+
+    private long wallMicros() {
+        return batch.context().clock().wallMicros();
+    }
+}

@@ -1,0 +1,341 @@
+package io.cairn.engine.keyspace.batch;
+
+import io.cairn.engine.keyspace.KeyHash;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.event.ChangeListener;
+import io.cairn.engine.keyspace.event.Watches;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.SystemRows;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.RowLimits;
+import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.SplitRow;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys that a batch has loaded for writing, in an open-addressing hash table that also keeps their load order.
+ *
+ * <p>One command may load more values than the heap holds, so a long row that was copied from the store is
+ * <em>trimmed</em> to its head. Only the row of the key that was loaded last is also kept complete.
+ *
+ * <p><i>Confined to the owning batch's thread.</i>
+ */
+final class MetaOverlay {
+    /** One key with its stored meta row and its current row in the batch. */
+    static final class Entry implements UndoLog.Target {
+        final int hash;
+        final int db;
+        final int namespace;
+        final byte[] key;
+        final byte @Nullable [] original;
+        private final boolean isTrimmed;
+        byte @Nullable [] row;
+        private int touches;
+        private int undoPosition;
+        private @Nullable Runnable onChange;
+
+        private Entry(int hash, int db, int namespace, byte[] key, byte @Nullable [] original, boolean isTrimmed) {
+            this.hash = hash;
+            this.db = db;
+            this.namespace = namespace;
+            this.key = key;
+            this.original = original;
+            this.isTrimmed = isTrimmed;
+            this.row = original;
+        }
+
+        boolean changed() {
+            return row != original;
+        }
+
+        void become(byte @Nullable [] next) {
+            touches++; // first, because the rollback also undoes a change that fails below
+            if (next != null) {
+                RowLimits.requireKey(key);
+            }
+            set(next);
+        }
+
+        /** Replaces the row without counting that as a modification. */
+        void set(byte @Nullable [] next) {
+            row = next;
+            Runnable listener = onChange;
+            if (listener != null) {
+                onChange = null;
+                listener.run();
+            }
+        }
+
+        /** Sets the listener for the next change of the row. */
+        void onChange(@Nullable Runnable listener) {
+            onChange = listener;
+        }
+
+        /** Stops counting one {@link #become} as a modification. */
+        void untouch() {
+            touches--;
+            set(row);
+        }
+
+        @Override
+        public int undoPosition(int index) {
+            return undoPosition;
+        }
+
+        @Override
+        public void undoPosition(int index, int position) {
+            undoPosition = position;
+        }
+
+        @Override
+        public void restore(int index, @Nullable Object before) {
+            set((byte[]) before);
+        }
+
+        @Override
+        public long countedBytes(int index, @Nullable Object value) {
+            return ChangeBytes.ofKey(key, (byte[]) value);
+        }
+
+        boolean touched() {
+            return touches > 0;
+        }
+
+        /** Writes the change to the meta row and the expiry index. {@code left} is the key's final row, or null. */
+        void writeTo(RowBatch into, byte @Nullable [] left) {
+            if (left != null && original != null && SplitRow.hasSameHead(left, original)) {
+                into.replaceValue(hash, namespace, key, left);
+            } else if (left != null && original != null) {
+                into.replaceMeta(hash, namespace, key, left);
+            } else if (left != null) {
+                into.putNewMeta(hash, namespace, key, left);
+            } else if (original != null) {
+                into.deleteMeta(hash, namespace, key);
+            }
+            if (SplitRow.hasValueRow(original) && !SplitRow.hasValueRow(left)) {
+                into.deleteValue(hash, namespace, key);
+            }
+            long dueBefore = expireAtMillis(original);
+            long dueAfter = expireAtMillis(left);
+            if (dueBefore != dueAfter) {
+                if (dueBefore != MetaRow.NO_EXPIRY) {
+                    into.delete(Family.EXPIRES, SystemRows.expiry(dueBefore, namespace, key));
+                }
+                if (dueAfter != MetaRow.NO_EXPIRY) {
+                    into.putNew(Family.EXPIRES, SystemRows.expiry(dueAfter, namespace, key), SystemRows.EMPTY);
+                }
+            }
+            writeFieldsDue(into, left);
+        }
+
+        private void writeFieldsDue(RowBatch into, byte @Nullable [] left) {
+            long before = original == null ? MetaRow.NO_EXPIRY : MetaRow.fieldsExpireAtMillis(original);
+            long after = left == null ? MetaRow.NO_EXPIRY : MetaRow.fieldsExpireAtMillis(left);
+            if (before == after) {
+                return;
+            }
+            if (before != MetaRow.NO_EXPIRY) {
+                into.delete(Family.EXPIRES, SystemRows.fieldsExpiry(before, namespace, key));
+            }
+            if (after != MetaRow.NO_EXPIRY) {
+                into.putNew(Family.EXPIRES, SystemRows.fieldsExpiry(after, namespace, key), SystemRows.EMPTY);
+            }
+        }
+
+        /** Returns the change in the number of keys. */
+        int addedKeys() {
+            return (row != null ? 1 : 0) - (original != null ? 1 : 0);
+        }
+
+        /** Returns the change in the number of keys with a TTL. */
+        int addedExpires() {
+            return (expireAtMillis(row) != MetaRow.NO_EXPIRY ? 1 : 0)
+                    - (expireAtMillis(original) != MetaRow.NO_EXPIRY ? 1 : 0);
+        }
+
+        private static long expireAtMillis(byte @Nullable [] row) {
+            return row == null ? MetaRow.NO_EXPIRY : MetaRow.expireAtMillis(row);
+        }
+    }
+
+    private static final int INITIAL = 256;
+
+    private static final int KEPT = 2 * RowChanges.KEPT;
+
+    private @Nullable Entry[] table = new Entry[INITIAL];
+    private Entry[] ordered = new Entry[INITIAL / 2];
+    private int size;
+    private byte @Nullable [] lastStored;
+
+    int size() {
+        return size;
+    }
+
+    Entry entry(int index) {
+        return ordered[index];
+    }
+
+    @Nullable
+    Entry find(int hash, int namespace, byte[] key) {
+        int mask = table.length - 1;
+        for (int at = hash & mask; ; at = at + 1 & mask) {
+            Entry entry = table[at];
+            if (entry == null) {
+                return null;
+            }
+            if (entry.hash == hash && entry.namespace == namespace && Arrays.equals(entry.key, key)) {
+                return entry;
+            }
+        }
+    }
+
+    /** Adds a key with the result of {@link RowStore#head}. {@code isCopy} means that the store does not share it. */
+    Entry add(int hash, int db, int namespace, byte[] key, byte @Nullable [] stored, boolean isCopy) {
+        Entry entry = isCopy && stored != null && SplitRow.isLong(stored)
+                ? new Entry(hash, db, namespace, key, SplitRow.head(stored), true)
+                : new Entry(hash, db, namespace, key, stored, false);
+        if (size == ordered.length) {
+            grow();
+        }
+        ordered[size++] = entry;
+        place(entry);
+        lastStored = stored;
+        return entry;
+    }
+
+    /**
+     * Returns an entry's current row as if it had not been trimmed. A writer may change a head only if the store itself
+     * returned one, because the value row may still be in the write buffer.
+     */
+    byte @Nullable [] untrimmed(Entry entry, KeyspaceAccess access) {
+        if (!entry.isTrimmed || entry.changed()) {
+            return entry.row;
+        }
+        return entry == ordered[size - 1]
+                ? lastStored
+                : access.keyspace().store().head(entry.hash, entry.namespace, entry.key, access.readOptions());
+    }
+
+    /** Notifies an active listener of every touched key. */
+    void notifyChanges(ChangeListener listener) {
+        if (!listener.listens()) {
+            return;
+        }
+        for (int i = 0; i < size; i++) {
+            if (ordered[i].touched() || ordered[i].changed()) {
+                listener.changed(ordered[i].db, ordered[i].key);
+            }
+        }
+    }
+
+    private void place(Entry entry) {
+        int mask = table.length - 1;
+        int at = entry.hash & mask;
+        while (table[at] != null) {
+            at = at + 1 & mask;
+        }
+        table[at] = entry;
+    }
+
+    private void grow() {
+        ordered = Arrays.copyOf(ordered, ordered.length * 2);
+        table = new Entry[table.length * 2];
+        for (int i = 0; i < size; i++) {
+            place(ordered[i]);
+        }
+    }
+
+    @SuppressWarnings("NullAway") // slots past size are dead: cleared so that the entries can be collected
+    void clear() {
+        if (table.length > KEPT) {
+            table = new Entry[INITIAL];
+            ordered = new Entry[INITIAL / 2];
+        } else {
+            Arrays.fill(table, null);
+            Arrays.fill(ordered, 0, size, null);
+        }
+        size = 0;
+        lastStored = null;
+    }
+
+    /**
+     * Writes the changes. Keys in databases that the batch later flushed are deleted explicitly: a collection that was
+     * moved out first must not remain in the old namespace, or it would be garbage-collected with it.
+     */
+    void writeTo(RowBatch into, DroppedVersions trash, Predicate<Entry> isFlushed) {
+        for (int i = 0; i < size; i++) {
+            Entry entry = ordered[i];
+            if (entry.changed()) {
+                byte[] left = isFlushed.test(entry) ? null : entry.row;
+                trash.replaced(entry.original, left);
+                entry.writeTo(into, left);
+            }
+        }
+    }
+
+    /**
+     * Updates the key counts. {@code swapped} means that a namespace may now belong to a different database.
+     *
+     * @return the number of keys that gained a TTL
+     */
+    int countInto(AppliedState state, boolean swapped, Predicate<Entry> isFlushed) {
+        int addedExpires = 0;
+        for (int i = 0; i < size; i++) {
+            Entry entry = ordered[i];
+            if (entry.changed() && !isFlushed.test(entry)) {
+                int db = swapped ? state.database(entry.namespace, entry.key) : entry.db;
+                int expires = entry.addedExpires();
+                state.count(db, entry.key, entry.addedKeys(), expires);
+                addedExpires += Math.max(0, expires);
+            }
+        }
+        return addedExpires;
+    }
+
+    boolean isTouched(int namespace, byte[] key) {
+        Entry entry = size == 0 ? null : find(KeyHash.of(namespace, key), namespace, key);
+        return entry != null && entry.touched();
+    }
+
+    boolean isGone(int namespace, byte[] key) {
+        Entry entry = find(KeyHash.of(namespace, key), namespace, key);
+        return entry != null && entry.row == null;
+    }
+
+    boolean anyChanged() {
+        for (int i = 0; i < size; i++) {
+            if (ordered[i].changed()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Notifies the watchers, if any, of the modified keys. */
+    void notifyChanges(Watches watches) {
+        if (watches.none()) {
+            return;
+        }
+        List<byte[]> modified = new ArrayList<>();
+        for (int i = 0; i < size; i++) {
+            Entry entry = ordered[i];
+            if (entry.touched()) {
+                watches.notifyChanges(
+                        entry.db, entry.key, entry.row == null ? Watches.Watcher::deleted : Watches.Watcher::modified);
+                modified.add(entry.key);
+            }
+            if (entry.addedKeys() != 0 || Entry.expireAtMillis(entry.row) != Entry.expireAtMillis(entry.original)) {
+                for (Watches.KeyListener listener : watches.keyListeners) {
+                    listener.changed(entry.namespace, entry.key, entry.row);
+                }
+            }
+        }
+        watches.notifyKeys(modified);
+    }
+}

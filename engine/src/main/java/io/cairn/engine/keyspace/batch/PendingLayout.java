@@ -1,0 +1,66 @@
+package io.cairn.engine.keyspace.batch;
+
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.SlotImports;
+
+/**
+ * An exclusive batch's uncommitted changes to whole databases: its private view of the namespaces and counts.
+ *
+ * <p>{@link #apply} publishes them after the WAL append. Until then they must not be seen or persisted, particularly by
+ * background work, or a refused FLUSHDB would take effect anyway.
+ *
+ * <p><i>Confined to the exclusive batch's thread.</i>
+ */
+final class PendingLayout {
+    final int[] namespaces;
+    final long[] keys;
+    final long[] expires;
+    SlotImports imports;
+    private int nextNamespace;
+
+    PendingLayout(AppliedState state) {
+        namespaces = state.namespaces().clone();
+        keys = new long[namespaces.length];
+        expires = new long[namespaces.length];
+        for (int db = 0; db < namespaces.length; db++) {
+            keys[db] = state.keysOf(db);
+            expires[db] = state.expiresOf(db);
+        }
+        imports = state.imports();
+        nextNamespace = state.nextNamespace();
+    }
+
+    /** Creates a copy for further changes. */
+    PendingLayout(PendingLayout before) {
+        namespaces = before.namespaces.clone();
+        keys = before.keys.clone();
+        expires = before.expires.clone();
+        imports = before.imports;
+        nextNamespace = before.nextNamespace;
+    }
+
+    void apply(AppliedState state) {
+        state.take(namespaces, nextNamespace, keys, expires, imports);
+    }
+
+    /** Gives a database, or a slot, a fresh, empty namespace. */
+    void renew(int space) {
+        namespaces[space] = nextNamespace++;
+        keys[space] = 0;
+        expires[space] = 0;
+    }
+
+    void swap(int one, int other) {
+        int namespace = namespaces[one];
+        namespaces[one] = namespaces[other];
+        namespaces[other] = namespace;
+        swap(keys, one, other);
+        swap(expires, one, other);
+    }
+
+    private static void swap(long[] counts, int one, int other) {
+        long kept = counts[one];
+        counts[one] = counts[other];
+        counts[other] = kept;
+    }
+}

@@ -1,0 +1,206 @@
+package io.cairn.engine.keyspace.batch;
+
+import io.cairn.engine.keyspace.state.RowSizes;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.GapCursor;
+import io.cairn.engine.rows.Gaps;
+import io.cairn.engine.rows.NewerRows;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.WouldBlockException;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and writes rows through a {@link CommandBatch}'s uncommitted changes. The value types store the elements of
+ * large collections with it.
+ *
+ * <p>Changes are recorded in the batch's undo log and count against its row and heap limits.
+ *
+ * <p><i>Confined to the batch's thread.</i>
+ */
+public final class RowAccess {
+    private final KeyspaceAccess access;
+    private final BatchMode mode;
+    private final RowOverlays rows;
+    private final MetaIndex metas;
+    private final UndoLog undo;
+    private final DroppedVersions trash;
+    private final BatchNeeds wants;
+    private final BooleanSupplier holdsAllKeys;
+
+    RowAccess(
+            KeyspaceAccess access,
+            BatchMode mode,
+            RowOverlays rows,
+            MetaIndex metas,
+            UndoLog undo,
+            DroppedVersions trash,
+            BatchNeeds wants,
+            BooleanSupplier holdsAllKeys) {
+        this.access = access;
+        this.mode = mode;
+        this.rows = rows;
+        this.metas = metas;
+        this.undo = undo;
+        this.trash = trash;
+        this.wants = wants;
+        this.holdsAllKeys = holdsAllKeys;
+    }
+
+    /** A row of ROWS, SCORES or SYSTEM as the batch sees it, or null. The array must not be changed. */
+    public byte @Nullable [] get(Family family, byte[] key) {
+        wants.countRow();
+        byte[] own = rows.of(family).find(key);
+        byte[] row = own == null ? access.row(family, key, false) : own;
+        return row == RowChanges.DELETED ? null : row;
+    }
+
+    /**
+     * Reads a large ROWS row and caches it in the batch, because later commands are likely to need it. {@code once}
+     * means that no other batch is likely to.
+     */
+    public byte @Nullable [] getAndKeep(byte[] key, boolean once) {
+        wants.countRow();
+        byte[] known = rows.element(key);
+        byte[] row = known == null ? rows.keep(key, access.row(Family.ROWS, key, once)) : known;
+        return row == RowChanges.DELETED ? null : row;
+    }
+
+    /** Gives a read-ahead hint, see {@link io.cairn.engine.rows.RowView#reading}. */
+    public void reading(Family family, byte[] key, byte[] last, boolean missed) {
+        access.keyspace().store().reading(family, key, last, missed);
+    }
+
+    /** Sets a row of ROWS or SCORES, or of SYSTEM in an exclusive batch. */
+    public void put(Family family, byte[] key, byte[] value) {
+        changeRow(family, key, value, false);
+    }
+
+    /** Sets a row that is known not to exist. If it is deleted again soon, it never reaches the disk. */
+    public void putNew(Family family, byte[] key, byte[] value) {
+        changeRow(family, key, value, true);
+    }
+
+    /** Deletes a row of ROWS or SCORES. */
+    public void delete(Family family, byte[] key) {
+        changeRow(family, key, RowChanges.DELETED, false);
+    }
+
+    /**
+     * Returns the batch's own copy of a row that {@link #get} returned, for {@link #edit}. The copy remains the key's
+     * row until the key is set or deleted, or the batch ends or rolls back.
+     */
+    public byte[] writable(Family family, byte[] key, byte[] row) {
+        if (rows.of(family).find(key) == row) {
+            return row;
+        }
+        byte[] own = row.clone();
+        changeRow(family, key, own, false);
+        return own;
+    }
+
+    /** Modifies part of a {@link #writable} row in place. */
+    public void edit(byte[] row, RowEdit edit) {
+        wants.countEdit();
+        undo.edit(row, edit);
+    }
+
+    private void changeRow(Family family, byte[] key, byte[] value, boolean isNew) {
+        wants.countRowChange(key, value);
+        RowOverlay overlay = rows.of(family);
+        boolean isMeasured =
+                access.keyspace().liveSize() != null && family != Family.SYSTEM && overlay.find(key) == null;
+        int storedBytes = isMeasured && !isNew ? storedBytes(family, key, value) : -1;
+        long freed = overlay.put(key, value, isNew, undo);
+        if (isMeasured) {
+            overlay.lastReplaces(storedBytes);
+        }
+        wants.count(-freed);
+    }
+
+    /** The length of the row that a change replaces, or -1. Most commands have just read it, so it is cached. */
+    private int storedBytes(Family family, byte[] key, byte[] next) {
+        if (trash.isUnwritten(ByteBuffer.wrap(key).getLong())) {
+            return -1;
+        }
+        if (next == RowChanges.DELETED && !RowSizes.countsValue(family, key)) {
+            return 0; // only existing rows are deleted from the score index
+        }
+        if (access.isDryRun()) {
+            access.row(family, key, false);
+            return -1;
+        }
+        return access.keyspace().store().valueBytes(family, key, access.readOptions());
+    }
+
+    /** A cursor over rows of any family as the batch sees them (EXPIRES: only what is committed). */
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to) {
+        RowStore store = access.keyspace().store();
+        ReadOptions options = access.readOptions(mode.isQuiet());
+        NewerRows own = switch (family) {
+            case META -> metas.isEmpty() ? null : metas;
+            case EXPIRES -> null;
+            default -> rows.of(family).isEmpty() ? null : rows.of(family);
+        };
+        RowCursor seen = own == null
+                ? store.cursor(family, from, to, options)
+                : GapCursor.merged(
+                        () -> own,
+                        (low, high, isLimited) -> store.cursor(family, low, high, options),
+                        gaps(family),
+                        from,
+                        to,
+                        options.mayWait());
+        return access.mayWaitForDisk() ? seen : new CountedCursor(seen, wants::countRow);
+    }
+
+    /**
+     * Gaps outlive a cursor only if no other batch can add rows to them. That is true of a collection in which this
+     * batch has deleted rows, but of the keys only if it has locked them all.
+     */
+    private Gaps gaps(Family family) {
+        return family != Family.META || holdsAllKeys.getAsBoolean() ? rows.gaps(family) : new Gaps();
+    }
+
+    /**
+     * Like {@link RowStore#random}, but draws one row as the batch sees them. Returns null if none can be drawn this
+     * way.
+     */
+    public RowCursor.@Nullable Pick random(Family family, byte[] from, byte[] to, long count, RandomGenerator random) {
+        return rows.random(
+                family,
+                from,
+                wanted -> access.keyspace()
+                        .store()
+                        .random(family, from, to, count, wanted, access.readOptions(), random));
+    }
+
+    /** Returns the value types' decoded state by version. The map is cleared when the batch ends or rolls back. */
+    public Map<Long, Object> ahead() {
+        return rows.ahead();
+    }
+
+    /** Allocates a version for a new collection in rows. Versions are never reused within a keyspace. */
+    public long newVersion() {
+        endDryRun(); // the rows of a new collection need no reads
+        return trash.allocated(access.keyspace().newVersion());
+    }
+
+    /** Aborts the command if this is a dry run, because its further reads would be of no use. */
+    public void endDryRun() {
+        if (access.isDryRun()) {
+            throw WouldBlockException.INSTANCE;
+        }
+    }
+
+    /** Like {@link #newVersion}, for a collection that is read by point lookups. Its rows are cached when written. */
+    public long newVersionOfElements() {
+        return trash.ofElements(newVersion());
+    }
+}

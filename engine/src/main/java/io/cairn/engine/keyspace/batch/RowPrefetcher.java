@@ -1,0 +1,101 @@
+package io.cairn.engine.keyspace.batch;
+
+import io.cairn.engine.keyspace.KeyHash;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.ReadPool;
+import io.cairn.engine.rows.SplitRow;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+
+/**
+ * Loads rows into the caches before the commands that need them take their locks: read in parallel, execute in order.
+ *
+ * <p>A command does not declare its rows. They are found by a {@link DryRun}, which covers every data type and reads
+ * that depend on each other, such as a sorted set's head, a member and the nodes of its rank index.
+ *
+ * <p>A prefetch is only a hint. It changes nothing but the caches, which reject a row that was written while it was
+ * being read. If it loads the wrong rows or they are evicted, the command reads from disk itself.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class RowPrefetcher {
+    private final EngineContext context;
+    private final Deque<DryRunner> idleRunners = new ConcurrentLinkedDeque<>();
+    /** Creates a prefetcher for the current keyspace of a context. */
+    public RowPrefetcher(EngineContext context) {
+        this.context = context;
+    }
+
+    /** Whether the current store reads from a disk. Otherwise there is nothing to prefetch. */
+    public boolean hasDisk() {
+        return context.keyspace().store().readPool() != null;
+    }
+
+    /** The number of threads that a pool may use for disk reads now. */
+    public int concurrency() {
+        return context.diskThreads();
+    }
+
+    /** Whether the key's meta row is cached and belongs to a collection that is stored in rows. */
+    public boolean isKnownInRows(int db, byte[] key) {
+        Keyspace keyspace = context.keyspace();
+        int namespace = keyspace.state().namespace(db, key);
+        byte[] prefix =
+                keyspace.store().peekPrefix(KeyHash.of(namespace, key), namespace, key, SplitRow.HEAD_MAX_BYTES);
+        return prefix != null && MetaRow.inRows(prefix);
+    }
+
+    /** Loads the rows of a command. Returns false if they are too many, too large or unpredictable. */
+    public boolean load(DryRun run) {
+        return withRunner(runner -> runner.load(run));
+    }
+
+    /** Loads the rows of several commands in parallel. Commands whose rows are in memory wake no other thread. */
+    public void loadAll(List<DryRun> runs) {
+        List<Runnable> cold = new ArrayList<>();
+        for (DryRun run : runs) {
+            if (!withRunner(runner -> runner.isCached(run))) {
+                cold.add(() -> load(run));
+            }
+        }
+        runInParallel(cold);
+    }
+
+    private boolean withRunner(Predicate<DryRunner> work) {
+        DryRunner idle = idleRunners.pollLast();
+        DryRunner runner = idle == null ? new DryRunner(context, this::runInParallel) : idle;
+        AtomicBoolean result = new AtomicBoolean();
+        new Prefetch(() -> result.set(work.test(runner))).run();
+        idleRunners.add(runner);
+        return result.get();
+    }
+
+    /** Starts reads on a pool thread. */
+    public Prefetch start(Runnable reads) {
+        Prefetch prefetch = new Prefetch(reads);
+        ReadPool pool = context.keyspace().store().readPool();
+        if (pool != null) {
+            pool.threads().add(prefetch::run, concurrency());
+        }
+        return prefetch;
+    }
+
+    /** Performs reads on this thread and on the pool, and waits for them. Only a few are queued at a time. */
+    public void runInParallel(List<Runnable> reads) {
+        int max = concurrency();
+        Deque<Prefetch> started = new ArrayDeque<>();
+        for (int i = 0; i < reads.size(); i++) {
+            if (started.size() == max) {
+                started.remove().await();
+            }
+            started.add(i == reads.size() - 1 ? new Prefetch(reads.get(i)) : start(reads.get(i)));
+        }
+        started.descendingIterator().forEachRemaining(Prefetch::await); // the pool takes them from the other end
+    }
+}

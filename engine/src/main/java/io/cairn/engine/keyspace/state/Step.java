@@ -1,0 +1,39 @@
+package io.cairn.engine.keyspace.state;
+
+/**
+ * The points in a change of durable data at which the process may crash.
+ *
+ * <p><i>Immutable.</i>
+ */
+public enum Step {
+    /** A batch is about to be appended to the WAL. */
+    BEFORE_APPEND,
+    /** The batch is in the WAL, but its rows are not in the store. */
+    BEFORE_ROWS,
+    /** The WAL and the store have the batch, but it has not been published. */
+    BEFORE_PUBLISH,
+    /** The batch is committed, but no reply has been sent. */
+    AFTER_PUBLISH,
+    /** A replica is about to apply part of its WAL. No lock is held. */
+    BEFORE_APPLY,
+    /** Rows are about to be flushed so that less of the WAL has to be replayed. */
+    BEFORE_FLUSH,
+    /** Rows were flushed. */
+    AFTER_FLUSH,
+    /** The rows of dropped collections are about to be deleted. */
+    BEFORE_COLLECT,
+    /** The WAL has new replication IDs, but the rows still have the old ones. */
+    IDENTITY_LOGGED,
+    /** The WAL is about to be truncated. */
+    BEFORE_CUT,
+    /** The WAL was truncated. */
+    AFTER_CUT,
+    /** A received keyspace is complete and durable but not yet installed. */
+    STAGED,
+    /** CURRENT is about to be replaced. */
+    BEFORE_CURRENT,
+    /** CURRENT was replaced. */
+    AFTER_CURRENT,
+    /** A replaced keyspace is about to be deleted, or to be moved away if it is kept. */
+    BEFORE_DELETE
+}

@@ -1,0 +1,125 @@
+package io.cairn.server.cluster.client;
+
+import static io.cairn.server.command.Flag.ADMIN;
+import static io.cairn.server.command.Flag.EXCLUSIVE;
+import static io.cairn.server.command.Flag.NO_ASYNC_LOADING;
+import static io.cairn.server.command.Flag.WRITE;
+
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.KeyWalk;
+import io.cairn.server.cluster.Topology;
+import io.cairn.server.command.Call;
+import io.cairn.server.command.Command;
+import io.cairn.server.command.CommandException;
+import io.cairn.server.command.Handler;
+import io.cairn.server.command.Numbers;
+import io.cairn.server.command.Reply;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+
+/**
+ * CLUSTER FLUSHSLOT and TRIMSLOTS, which delete the keys of slots. Valkey and Redis propagate them verbatim; Cairn
+ * propagates DEL, which every replica supports.
+ *
+ * <p><i>Immutable.</i>
+ */
+public final class SlotRemoval {
+    private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
+    private static final int KEYS_LOGGED = 1000;
+
+    private SlotRemoval() {}
+
+    /**
+     * Returns the commands that may appear in such a server's replication stream, including {@code succession}, which
+     * is also a CLUSTER subcommand.
+     */
+    public static List<Command> ofStreams(Succession succession) {
+        Handler flush = call -> delete(call, flushed(call));
+        Handler trim = call -> delete(call, trimmed(call));
+        return List.of(
+                Command.container("cluster")
+                        .sub(flushSlot(flush))
+                        .sub(SlotMigration.ofStream())
+                        .sub(succession.ofStream())
+                        .build(),
+                trimSlots(trim).build());
+    }
+
+    static Command.Builder flushSlot(Handler handler) {
+        return Command.of("flushslot", -3, handler)
+                .flags(WRITE, ADMIN, NO_ASYNC_LOADING, EXCLUSIVE)
+                .categories("keyspace")
+                .logs("DEL key ...");
+    }
+
+    static Command.Builder trimSlots(Handler handler) {
+        return Command.of("trimslots", -5, handler)
+                .flags(WRITE, EXCLUSIVE)
+                .categories("keyspace", "dangerous")
+                .logs("DEL key ...")
+                .group("server");
+    }
+
+    /** Parses the slot of CLUSTER FLUSHSLOT. */
+    static BitSet flushed(Call call) {
+        if (call.count() > 4) {
+            throw SlotArguments.wrong(call);
+        }
+        BitSet slots = new BitSet(Topology.SLOTS);
+        slots.set(SlotArguments.slot(call.arg(2)));
+        if (call.count() == 4 && !call.is(3, "sync") && !call.is(3, "async")) {
+            throw CommandException.syntax();
+        }
+        return slots;
+    }
+
+    /** Parses the slots of TRIMSLOTS. */
+    static BitSet trimmed(Call call) {
+        if (!call.is(1, "ranges")) {
+            throw new CommandException("ERR missing ranges argument");
+        }
+        long ranges = Numbers.parseLongOr(call.arg(2), 0);
+        if (ranges < 1 || ranges > Topology.SLOTS || call.count() != 3 + 2 * ranges) {
+            throw new CommandException("ERR invalid number of ranges");
+        }
+        BitSet slots = new BitSet(Topology.SLOTS);
+        for (int i = 3; i < call.count(); i += 2) {
+            SlotArguments.range(slots, call.arg(i), call.arg(i + 1));
+        }
+        return slots;
+    }
+
+    static Reply delete(Call call, BitSet slots) {
+        CommandBatch batch = call.batch();
+        if (batch.mode().isStreaming()) {
+            batch.whole().dropSlots(slots);
+            return Reply.OK;
+        }
+        batch.wants()
+                .expectRows(slots.stream()
+                        .mapToLong(slot -> batch.whole().keysInSlot(slot))
+                        .sum());
+        slots.stream().filter(slot -> batch.whole().keysInSlot(slot) > 0).forEach(slot -> delete(call, slot));
+        return Reply.OK;
+    }
+
+    private static void delete(Call call, int slot) {
+        List<byte[]> keys = new ArrayList<>();
+        try (KeyWalk walk = KeyWalk.ofSlot(call.batch(), slot)) {
+            for (walk.seekToFirst(); walk.valid(); walk.next()) {
+                keys.add(walk.key());
+            }
+        }
+        for (int from = 0; from < keys.size(); from += KEYS_LOGGED) {
+            List<byte[]> some = new ArrayList<>(keys.subList(from, Math.min(from + KEYS_LOGGED, keys.size())));
+            for (byte[] key : some) {
+                call.batch().set(0, key, null);
+                call.notifyDeleted(key);
+            }
+            some.add(0, DEL);
+            call.propagate(some.toArray(byte[][]::new));
+        }
+    }
+}

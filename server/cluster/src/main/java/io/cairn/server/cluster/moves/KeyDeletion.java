@@ -1,0 +1,96 @@
+package io.cairn.server.cluster.moves;
+
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.KeyWalk;
+import io.cairn.wal.time.Stopwatch;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Incrementally deletes the keys of slots that this node does not own. The deletions are propagated as UNLINK, which
+ * replicas of any implementation understand; a replica that kept a key would append to it if the slot returned.
+ *
+ * <p><i>Confined to one thread at a time.</i>
+ */
+public final class KeyDeletion {
+    private static final byte[] UNLINK = "UNLINK".getBytes(StandardCharsets.US_ASCII);
+    private static final int KEYS_PER_COMMAND = 500;
+    private static final int BYTES_PER_COMMAND = 1 << 20;
+    private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
+
+    private final EngineContext context;
+    private final CommandBatch batch;
+    private int begun = -1; // The slot whose deletion is in progress.
+
+    /** The last key visited. Seeking from the start of the slot each time would scan ever more tombstones. */
+    private byte[] reached = new byte[0];
+
+    /** Creates a deletion for the engine's keyspace. */
+    public KeyDeletion(EngineContext context) {
+        this.context = context;
+        this.batch = new CommandBatch(context, true);
+        batch.mode().streaming(true); // This node must not expire these keys.
+    }
+
+    /** Deletes keys for a few milliseconds. Returns whether keys remain. */
+    public boolean run(BitSet slots) {
+        long since = Stopwatch.nanos();
+        for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
+            while (context.keyspace().state().keysOf(slot) > 0) {
+                if (Stopwatch.nanos() - since > TIME_SLICE_NANOS || !deleteSome(slot)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    /** Deletes some keys that no other batch has locked. Returns false if there were none. */
+    private boolean deleteSome(int slot) {
+        context.keyspace().awaitRows();
+        batch.begin();
+        try {
+            boolean mayDelete = context.deletesByItself() && context.failure() == null;
+            List<byte[]> keys = mayDelete ? next(slot) : List.of();
+            if (keys.isEmpty()) {
+                return false;
+            }
+            keys.forEach(key -> batch.set(0, key, null));
+            List<byte[]> command = new ArrayList<>(List.of(UNLINK));
+            command.addAll(keys);
+            batch.passOn(0, command.toArray(byte[][]::new));
+            batch.endUnit();
+            batch.commit();
+            return true;
+        } finally {
+            batch.abandon();
+        }
+    }
+
+    /** Locks the next keys of a slot. */
+    private List<byte[]> next(int slot) {
+        List<byte[]> keys = new ArrayList<>();
+        int bytes = 0;
+        try (KeyWalk walk = KeyWalk.ofSlot(batch, slot)) {
+            if (slot == begun) {
+                walk.seekAfter(reached);
+            }
+            if (slot != begun || !walk.valid()) {
+                walk.seekToFirst();
+            }
+            for (; walk.valid() && keys.size() < KEYS_PER_COMMAND && bytes < BYTES_PER_COMMAND; walk.next()) {
+                reached = walk.key();
+                if (batch.tryLock(0, reached)) {
+                    keys.add(reached);
+                    bytes += reached.length;
+                }
+            }
+        }
+        begun = slot;
+        return keys;
+    }
+}

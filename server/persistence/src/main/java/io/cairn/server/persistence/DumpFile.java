@@ -1,0 +1,179 @@
+package io.cairn.server.persistence;
+
+import io.cairn.engine.Engine;
+import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.server.config.Configuration;
+import io.cairn.server.config.Directives;
+import io.cairn.snapshot.RdbFile;
+import io.cairn.snapshot.rdb.RdbDialect;
+import io.cairn.snapshot.rdb.RdbEvents;
+import io.cairn.snapshot.rdb.RdbFields;
+import io.cairn.snapshot.rdb.RdbHeader;
+import io.cairn.snapshot.rdb.RdbOrigin;
+import io.cairn.snapshot.rdb.RdbReadOptions;
+import io.cairn.snapshot.rdb.RdbWriteOptions;
+import io.cairn.wal.time.Clock;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The server's dump file ({@code dir}/{@code dbfilename}), which is written from a checkpoint and imported at the first
+ * start.
+ *
+ * <p>The caller serializes saves.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class DumpFile implements SnapshotSource {
+    private static final Logger LOG = LoggerFactory.getLogger(DumpFile.class);
+
+    private static final int MAGIC_BYTES = 5;
+
+    private final Configuration configuration;
+    private final Clock clock;
+    private volatile @Nullable Checkpoint saved;
+
+    /** Creates an instance that reads the file name from the configuration at each use. */
+    public DumpFile(Configuration configuration, Clock clock) {
+        this.clock = clock;
+        this.configuration = configuration;
+    }
+
+    Path directory() {
+        return Path.of(configuration.text(Directives.DIR)).toAbsolutePath();
+    }
+
+    Path path() {
+        return directory().resolve(configuration.text(Directives.DBFILENAME));
+    }
+
+    /**
+     * Writes the whole keyspace and returns the number of keys. A failure leaves the old file unchanged.
+     *
+     * @param isWanted checked once the save can be aborted, to catch a {@link #abort} that came before that
+     */
+    long save(Engine engine, BooleanSupplier isWanted) throws IOException {
+        requireNoOther(path());
+        try (Checkpoint checkpoint = engine.checkpoint()) {
+            saved = checkpoint;
+            if (!isWanted.getAsBoolean()) {
+                abort();
+            }
+            write(checkpoint, path());
+            new KnownFiles(directory()).add(path());
+            return checkpoint.keys();
+        } finally {
+            saved = null;
+        }
+    }
+
+    /** Writes all keys of a checkpoint to a file, replacing any existing one. */
+    public void write(Checkpoint checkpoint, Path file) throws IOException {
+        AppliedState state = checkpoint.state();
+        RdbHeader header = new RdbHeader(
+                clock.wallMillis() / 1000,
+                Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory(),
+                new RdbOrigin(state.identity().id(), state.offset(), state.streamDb()));
+        RdbWriteOptions options = RdbWriteOptions.FILE
+                .withDialect(dialect(configuration))
+                .withChecksum(configuration.isYes(Directives.RDBCHECKSUM))
+                .withCompression(configuration.isYes(Directives.RDBCOMPRESSION));
+        RdbFile.save(file.resolveSibling(""), String.valueOf(file.getFileName()), header, options, writer -> {
+            checkpoint.drainLibraries(writer);
+            checkpoint.drainImports(writer);
+            for (int db = 0; db < state.databases(); db++) {
+                if (state.keys(db) > 0) {
+                    writer.database(db, state.keys(db), state.expires(db));
+                    checkpoint.drain(db, writer);
+                }
+            }
+            if (writer.streamsWithoutProducerState() > 0) {
+                LOG.warn(
+                        "the dump file omits idempotent producer state (dump-format is valkey) streams={}",
+                        writer.streamsWithoutProducerState());
+            }
+        });
+    }
+
+    /** Refuses to overwrite anything but a dump file, because the directory also holds other files. */
+    private static void requireNoOther(Path file) throws IOException {
+        if (!Files.exists(file)) {
+            return;
+        }
+        byte[] begin = new byte[0];
+        if (Files.isRegularFile(file)) {
+            try (InputStream in = Files.newInputStream(file)) {
+                begin = in.readNBytes(MAGIC_BYTES);
+            }
+        }
+        String magic = new String(begin, StandardCharsets.ISO_8859_1);
+        if (!magic.equals("REDIS") && !magic.equals("VALKE") && !(magic.isEmpty() && Files.isRegularFile(file))) {
+            throw new IOException(
+                    "dbfilename names " + file + ", which is not a dump file and will not be overwritten");
+        }
+    }
+
+    /** Returns the configured RDB dialect for snapshots that are stored as files. */
+    public static RdbDialect dialect(Configuration configuration) {
+        return configuration.text(Directives.DUMP_FORMAT).equals("valkey") ? RdbDialect.VALKEY_9 : RdbDialect.NEWEST;
+    }
+
+    /** Aborts the save in progress, if any. */
+    void abort() {
+        Checkpoint inProgress = saved;
+        if (inProgress != null) {
+            inProgress.abandon();
+        }
+    }
+
+    /** Deletes the temporary files left by interrupted saves. */
+    public void deleteUnfinished() throws IOException {
+        RdbFile.deleteUnfinished(directory());
+    }
+
+    // ---- reading
+
+    @Override
+    public @Nullable Position load(EntrySink sink) throws IOException {
+        if (!Files.exists(path())) {
+            return null;
+        }
+        RdbFields fields = new RdbFields();
+        read(path(), sink, fields);
+        new KnownFiles(directory()).add(path());
+        return fields.origin()
+                .map(origin -> new Position(origin.replicationId(), origin.offset(), origin.streamDb()))
+                .orElse(null);
+    }
+
+    @Override
+    public boolean hasPrimary() {
+        return !configuration.text(Directives.REPLICAOF).isEmpty();
+    }
+
+    /** Returns the RDB read options, which also apply to snapshots from other servers. */
+    public RdbReadOptions readOptions() {
+        return RdbReadOptions.DEFAULT
+                .withDatabases((int) configuration.number(Directives.DATABASES))
+                .withChecksum(configuration.isYes(Directives.RDBCHECKSUM))
+                .withSkipUnsupported(configuration.isYes(Directives.SKIP_UNSUPPORTED_KEYS));
+    }
+
+    private long read(Path file, EntrySink sink, RdbEvents events) throws IOException {
+        try {
+            return RdbFile.load(file, sink, events, readOptions()).keys();
+        } catch (IOException e) {
+            throw new IOException("dump file " + file + " cannot be loaded: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package io.cairn.testing.server;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonObject;
+import com.google.gson.Strictness;
+import io.cairn.server.cli.Cairn;
+import io.cairn.server.tool.Console;
+import java.io.ByteArrayOutputStream;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * One in-process run of {@code cairn} and its output.
+ *
+ * <p><i>Immutable.</i>
+ */
+public record CommandRun(int status, String out, String messages) {
+    /** Runs the command. */
+    public static CommandRun of(Object... args) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        ByteArrayOutputStream messages = new ByteArrayOutputStream();
+        int status = Cairn.run(
+                Console.of("cairn", out, messages),
+                Arrays.stream(args).map(Object::toString).toArray(String[]::new));
+        return new CommandRun(status, out.toString(UTF_8), messages.toString(UTF_8));
+    }
+
+    /** Asserts the exit status. */
+    public CommandRun exited(int expected) {
+        assertEquals(expected, status, this::toString);
+        return this;
+    }
+
+    /** Parses the output, which must be exactly one JSON object. */
+    public JsonObject json() {
+        return new GsonBuilder().setStrictness(Strictness.STRICT).create().fromJson(out, JsonObject.class);
+    }
+
+    /** Asserts that there is no result, and one message that contains all parts. Progress lines are ignored. */
+    public void assertOneLine(String... parts) {
+        assertEquals("", out);
+        List<String> lines =
+                messages.lines().filter(line -> !line.matches(" *[0-9]+ % .*")).toList();
+        assertEquals(1, lines.size(), messages);
+        for (String part : parts) {
+            assertTrue(lines.get(0).contains(part), messages);
+        }
+    }
+}
