@@ -49,7 +49,7 @@ class RocksCrashIT {
     }
 
     @Seeded(runs = 2, longRuns = 50)
-    void leavesTheStateAfterSomeWholeBatch(long seed) throws Exception {
+    void recoversToABatchBoundary(long seed) throws Exception {
         Random random = new Random(seed);
         RowModel model = new RowModel();
         long modelled = 0;

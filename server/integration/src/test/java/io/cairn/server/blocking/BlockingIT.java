@@ -522,7 +522,7 @@ final class BlockingIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    void goAsOnARealServerWhereTheDiskIsWaitedFor(long seed) throws IOException {
+    void matchesARealServerWithDiskWaits(long seed) throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             ReluctantStore.install(server.context(), new Random(seed), 3);

@@ -321,7 +321,7 @@ final class BlockingStreamsIT {
     }
 
     @Seeded(runs = 4, longRuns = 300)
-    void goAsOnARealServer(long seed) throws IOException {
+    void matchesARealServer(long seed) throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             play(peer, server, seed);
@@ -347,7 +347,7 @@ final class BlockingStreamsIT {
     }
 
     @Seeded(runs = 2, longRuns = 100)
-    void goAsOnARealServerWhereTheDiskIsWaitedFor(long seed) throws IOException {
+    void matchesARealServerWithDiskWaits(long seed) throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             ReluctantStore.install(server.context(), new Random(seed), 4);

@@ -23,7 +23,7 @@ final class BlockingTwoKeysIT {
     private final AtomicBoolean over = new AtomicBoolean();
 
     @Seeded(runs = 1, longRuns = 20)
-    void isAnsweredWhileAnotherThreadLooksAtItForTheOtherKey(long seed) throws Exception {
+    void isServedWhileAnotherThreadChecksItsOtherKey(long seed) throws Exception {
         Random random = new Random(seed);
         try (RunningServer server = RunningServer.inMemory();
                 RawClient waiting = server.connect();

@@ -87,7 +87,7 @@ final class LargeAlgebraIT {
     }
 
     @Seeded(runs = 3, longRuns = 50)
-    void areWhatAMapSays(long seed) throws Exception {
+    void setOperationsMatchTheModel(long seed) throws Exception {
         Random random = new Random(seed);
         try (RunningServer server = RunningServer.start();
                 RespClient client = new RespClient(server.port())) {

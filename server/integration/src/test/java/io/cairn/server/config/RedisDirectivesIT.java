@@ -134,7 +134,7 @@ class RedisDirectivesIT {
 
     /** Numbers at their limits, units and lists, whole and broken. */
     @Seeded(runs = 2, longRuns = 50)
-    void takesAndShowsOddValuesAsRedisDoes(long seed, @TempDir Path directory) throws IOException {
+    void acceptsAndShowsUnusualValuesAsRedisDoes(long seed, @TempDir Path directory) throws IOException {
         Random random = new Random(seed);
         List<String> differences = new ArrayList<>();
         try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);

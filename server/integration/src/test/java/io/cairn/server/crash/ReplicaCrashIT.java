@@ -49,7 +49,7 @@ class ReplicaCrashIT {
     }
 
     @Seeded(runs = 2, longRuns = 20)
-    void replicaComesBackWithWholeData(long seed) throws Exception {
+    void replicaRestartsWithIntactData(long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         Path data = path.resolve("replica");
         try (ServerChild primary = start(path.resolve("primary"));

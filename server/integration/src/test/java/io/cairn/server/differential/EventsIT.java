@@ -36,12 +36,12 @@ final class EventsIT {
     Path directory;
 
     @Seeded(runs = 1, longRuns = 20)
-    void tellsWhatARealServerTells(long seed) throws IOException {
+    void publishesTheEventsOfARealServer(long seed) throws IOException {
         compare(seed, Families.generators());
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    void tellsWhatARealServerTellsOfStreams(long seed) throws IOException {
+    void publishesTheEventsOfARealServerForStreams(long seed) throws IOException {
         compare(seed, List.of(new StreamGenerator()));
     }
 

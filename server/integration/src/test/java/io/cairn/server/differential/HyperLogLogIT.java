@@ -21,7 +21,7 @@ final class HyperLogLogIT {
     Path directory;
 
     @Seeded(runs = 1, longRuns = 20)
-    void treatsDamagedValuesAsARealServerDoes(long seed) throws IOException {
+    void treatsCorruptValuesAsARealServerDoes(long seed) throws IOException {
         Random random = new Random(seed);
         try (Peer peer = Peer.start();
                 Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, random)) {

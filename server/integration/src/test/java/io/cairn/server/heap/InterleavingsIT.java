@@ -31,7 +31,7 @@ final class InterleavingsIT {
     private static final Pattern HELD = Pattern.compile("clients_heap_held:(\\d+)");
 
     @Seeded(runs = 1, longRuns = 50)
-    void everybodyIsAnswered(long seed) throws Exception {
+    void everyClientIsAnswered(long seed) throws Exception {
         Random random = new Random(seed);
         ExecutorService threads = Executors.newCachedThreadPool(task -> new Thread(task, "client"));
         AtomicBoolean isOver = new AtomicBoolean();

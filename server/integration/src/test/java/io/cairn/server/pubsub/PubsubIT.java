@@ -197,7 +197,7 @@ final class PubsubIT {
     }
 
     @Seeded(runs = 1)
-    void ownMessagesFollowTheReplyThoughTheDiskIsWaitedFor(long seed) throws Exception {
+    void ownMessagesFollowTheReplyWithDiskWaits(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory("--notify-keyspace-events", "KEA");
                 RawClient wire = server.connect()) {
             ReluctantStore.install(server.context(), new Random(seed), 3);

@@ -153,7 +153,7 @@ final class LuaLibrariesIT {
     }
 
     @Seeded(runs = 4, longRuns = 500)
-    void takeOddArguments(long seed) throws IOException {
+    void handleUnusualArguments(long seed) throws IOException {
         compare(seed, random -> OddCalls.draw(random, false));
     }
 

@@ -41,7 +41,7 @@ final class ScriptBytesIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    void passInAllPlaces(long seed) throws IOException {
+    void arbitraryBytesArePreservedEverywhere(long seed) throws IOException {
         Random random = new Random(seed);
         List<String> values =
                 new ArrayList<>(List.of("", "\0", allBytes(), "a\r\nb", "\u001bLua", "]]", "\\", "\"", "\\0"));

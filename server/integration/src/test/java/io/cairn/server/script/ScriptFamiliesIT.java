@@ -26,7 +26,7 @@ final class ScriptFamiliesIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    void answerInScriptsWhereTheDiskIsWaitedFor(long seed) throws IOException {
+    void answerInScriptsWithDiskWaits(long seed) throws IOException {
         try (RunningServer server = RunningServer.inMemory()) {
             ReluctantStore.install(server.context(), new Random(seed), 4);
             compare(server, seed);

@@ -110,7 +110,7 @@ final class ScriptLimitsIT {
 
     /** There is one event loop, and the other client waits for it while a call is made that may take for ever on a real server. */
     @Seeded(runs = 2, longRuns = 100)
-    void noCallEndsTheServerOrHoldsOthersUp(long seed) throws Exception {
+    void noCallCrashesTheServerOrBlocksOtherClients(long seed) throws Exception {
         Random random = new Random(seed);
         try (RunningServer server = RunningServer.start("--engine", "memory", "--io-threads", "1");
                 RawClient client = server.connect();

@@ -21,7 +21,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares Cairn with a real server for commands that access part of a large collection without scanning the rest. */
-final class PartsIT {
+final class PartialAccessIT {
     private static final int MEMBERS = 3000;
     private static final int CALLS = 1500;
     private static final int MEMBERS_PER_CALL = 500;
@@ -30,7 +30,7 @@ final class PartsIT {
     Path directory;
 
     @Seeded(runs = 1, longRuns = 20)
-    void findsThePartThatARealServerFinds(long seed) throws IOException {
+    void returnsTheSameRangesAsARealServer(long seed) throws IOException {
         Random random = new Random(seed);
         try (Peer peer = Peer.start();
                 Node node = node(random)) {
@@ -45,7 +45,7 @@ final class PartsIT {
 
     /** What is drawn is chance: each member once where different ones are asked for, as many as there, and all of them members. */
     @Seeded(runs = 1, longRuns = 20)
-    void drawsAsManyDifferentMembersAsARealServer(long seed) throws IOException {
+    void samplesAsManyDistinctMembersAsARealServer(long seed) throws IOException {
         Random random = new Random(seed);
         try (Peer peer = Peer.start();
                 Node node = node(random)) {

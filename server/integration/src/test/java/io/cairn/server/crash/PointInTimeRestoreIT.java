@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that point-in-time restore recovers the data of any moment, whatever happens to the server. */
-final class BackToAMomentIT {
+final class PointInTimeRestoreIT {
     private static final int MOMENTS = 5;
 
     /** Then each run writes for a minute or more. */

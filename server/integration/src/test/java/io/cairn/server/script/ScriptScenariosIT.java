@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
  * Checks that scenarios with scripts and other clients produce the same replies and effects on Cairn and on a real
  * server.
  */
-final class ScriptScenesIT {
+final class ScriptScenariosIT {
 
     private static Map<String, Play> plays() {
         Map<String, Play> plays = new LinkedHashMap<>();
@@ -196,7 +196,7 @@ final class ScriptScenesIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    void goAsOnARealServerWhereTheDiskIsWaitedFor(long seed) throws IOException {
+    void matchesARealServerWithDiskWaits(long seed) throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
             ReluctantStore.install(server.context(), new Random(seed), 3);

@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
  * Checks that each element is delivered once and in push order while many clients push and block on both event loops,
  * and other clients unblock or kill them.
  */
-final class BlockingCrowdIT {
+final class ConcurrentBlockingIT {
     private static final int PRODUCERS = 4;
     private static final int CONSUMERS = 7;
     private static final int ELEMENTS = 400;
@@ -39,21 +39,21 @@ final class BlockingCrowdIT {
     private final Set<String> had = ConcurrentHashMap.newKeySet();
 
     @Seeded(runs = 1, longRuns = 30)
-    void everyElementIsHadOnceInMemory(long seed) throws Exception {
+    void everyElementIsDeliveredOnceInMemory(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory()) {
             play(server, new Random(seed));
         }
     }
 
     @Seeded(runs = 1, longRuns = 30)
-    void everyElementIsHadOnceOnDisk(long seed) throws Exception {
+    void everyElementIsDeliveredOnceOnDisk(long seed) throws Exception {
         try (RunningServer server = RunningServer.start("--appendfsync", "always")) {
             play(server, new Random(seed));
         }
     }
 
     @Seeded(runs = 1, longRuns = 30)
-    void everyElementIsHadOnceWhereTheDiskIsWaitedFor(long seed) throws Exception {
+    void everyElementIsDeliveredOnceWithDiskWaits(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory()) {
             Random random = new Random(seed);
             ReluctantStore.install(server.context(), new Random(seed), 4);

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * and rollbacks. Each client has its own small and large collections, another client reads and copies all of them, and
  * the caches hold only part of the data.
  */
-final class CollectionsCrowdIT {
+final class ConcurrentCollectionsIT {
     private static final int CLIENTS = 3;
     private static final int ROUNDS = 100;
     private static final int MAX_COMMANDS = 60;
@@ -29,7 +29,7 @@ final class CollectionsCrowdIT {
     };
 
     @Seeded(runs = 1, longRuns = 50)
-    void answersEachAsARealServerDoes(long seed) throws Exception {
+    void answersEachClientAsARealServerDoes(long seed) throws Exception {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start(SMALL_CACHES)) {
             play(peer, server, seed);
@@ -37,7 +37,7 @@ final class CollectionsCrowdIT {
     }
 
     @Seeded(runs = 1, longRuns = 50)
-    void answersEachAsARealServerDoesWhereTheDiskIsWaitedFor(long seed) throws Exception {
+    void answersEachClientAsARealServerDoesWithDiskWaits(long seed) throws Exception {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start(SMALL_CACHES)) {
             ReluctantStore.install(server.context(), new Random(seed), 500);

@@ -17,7 +17,7 @@ import java.util.concurrent.FutureTask;
  * Runs scripts from many clients on the same declared and undeclared keys, alongside transactions and commands on the
  * whole keyspace. Sums must stay constant, and counters must count every call.
  */
-final class ScriptCrowdIT {
+final class ConcurrentScriptsIT {
     private static final int CLIENTS = 6;
     private static final int CALLS = 250;
     private static final int ACCOUNTS = 8;
@@ -46,21 +46,21 @@ final class ScriptCrowdIT {
             """;
 
     @Seeded(runs = 1, longRuns = 20)
-    void sumsStayInMemory(long seed) throws Exception {
+    void sumsStayConstantInMemory(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory()) {
             play(server, new Random(seed));
         }
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    void sumsStayOnDisk(long seed) throws Exception {
+    void sumsStayConstantOnDisk(long seed) throws Exception {
         try (RunningServer server = RunningServer.start()) {
             play(server, new Random(seed));
         }
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    void sumsStayWhereTheDiskIsWaitedFor(long seed) throws Exception {
+    void sumsStayConstantWithDiskWaits(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory()) {
             ReluctantStore.install(server.context(), new Random(seed), 5);
             play(server, new Random(seed));
