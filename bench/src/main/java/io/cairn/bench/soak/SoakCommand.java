@@ -146,7 +146,11 @@ public final class SoakCommand implements Callable<Integer> {
             attempt("sampling", () -> sample(shard, client));
             sender.join(TimeUnit.SECONDS.toMillis(interval(20, 30)));
         }
-        print("%,d requests completed, %,d per second", client.replies.get(), client.replies.get() / seconds());
+        long achieved = client.replies.get() / seconds();
+        print("%,d requests completed, %,d per second", client.replies.get(), achieved);
+        if (achieved < rate / 2) { // With so few overwrites, unbounded growth could stay within the tolerances.
+            fail("the client reached less than half of --rate, so the verdict on resource usage is inconclusive");
+        }
     }
 
     private void sample(Shard shard, Client client) throws IOException, InterruptedException {
