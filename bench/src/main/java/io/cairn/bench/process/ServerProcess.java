@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.DefaultJedisClientConfig;
@@ -138,6 +139,11 @@ public final class ServerProcess implements AutoCloseable {
             child.destroy();
             await(child);
         }
+    }
+
+    /** Returns the exit status of a server that has been started and has exited. */
+    public int exitStatus() {
+        return Objects.requireNonNull(process).exitValue();
     }
 
     private void await(Process child) {

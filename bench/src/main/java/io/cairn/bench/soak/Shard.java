@@ -106,7 +106,7 @@ final class Shard implements AutoCloseable {
             if (kind == Failover.SIGKILL) {
                 primary.kill();
             } else {
-                primary.stop();
+                stopCleanly(primary);
             }
             await("a new primary", () -> nodes.stream().filter(Shard::isRunning).anyMatch(Shard::isPrimary));
             primary.start();
@@ -156,8 +156,15 @@ final class Shard implements AutoCloseable {
     void stop() throws IOException, InterruptedException {
         ServerProcess primary = awaitPrimary();
         fullResyncs();
-        nodes.stream().filter(node -> !node.equals(primary)).forEach(ServerProcess::stop);
-        primary.stop();
+        nodes.stream().filter(node -> !node.equals(primary)).forEach(Shard::stopCleanly);
+        stopCleanly(primary);
+    }
+
+    private static void stopCleanly(ServerProcess node) {
+        node.stop();
+        if (node.exitStatus() != 0) {
+            throw new IllegalStateException("node " + node.name() + " exited with status " + node.exitStatus());
+        }
     }
 
     /** Returns the full resyncs since the restart with an archive, including those of processes that have exited. */

@@ -41,9 +41,10 @@ import redis.clients.jedis.Jedis;
         showDefaultValues = true,
         description = {
             "Runs three nodes with more data than memory, with mixed types, expiry, backups and failovers.",
-            "The exit status is 0 if resource usage levels off, no acknowledged write is lost, no node exits or logs an"
-                    + " error, the replicas are equal, and a restore matches the primary. It needs the permission to"
-                    + " create cgroups, and disk space for about seven times the data."
+            "The exit status is 0 if resource usage levels off, requests never stall for a minute, no acknowledged"
+                    + " write of a string is lost, no node crashes or logs an error, the replicas are equal, and a"
+                    + " restore matches the primary. It needs the permission to create cgroups, and disk space for"
+                    + " about seven times the data."
         })
 public final class SoakCommand implements Callable<Integer> {
     private static final Pattern LOG_PROBLEM =
@@ -137,6 +138,8 @@ public final class SoakCommand implements Callable<Integer> {
         // In an hour, each third has the same failovers and backups.
         long failoverNanos = TimeUnit.SECONDS.toNanos(interval(200, 3));
         int failovers = 0;
+        long replies = 0;
+        long progressed = started;
         while (sender.isAlive()) {
             if (System.nanoTime() - started > failovers * failoverNanos + failoverNanos / 2) {
                 Failover kind = Failover.values()[failovers++ % Failover.values().length];
@@ -144,6 +147,12 @@ public final class SoakCommand implements Callable<Integer> {
                 attempt(name, () -> print("%s: %s", name, shard.failOver(kind)));
             }
             attempt("sampling", () -> sample(shard, client));
+            if (client.replies.get() > replies) {
+                replies = client.replies.get();
+                progressed = System.nanoTime();
+            } else if (System.nanoTime() - progressed > TimeUnit.MINUTES.toNanos(1)) {
+                fail("no request completed for a minute");
+            }
             sender.join(TimeUnit.SECONDS.toMillis(interval(20, 30)));
         }
         long achieved = client.replies.get() / seconds();
@@ -200,6 +209,10 @@ public final class SoakCommand implements Callable<Integer> {
         ServerProcess primary = shard.longLived();
         shard.promote(primary);
         shard.tool("backup", "flush", "-p", primary.port()).orThrow();
+        String gaps = primary.info("all", "archive_gaps");
+        if (!"0".equals(gaps)) {
+            fail("the archive has gaps: " + gaps);
+        }
         shard.stop();
         if (failures.isEmpty()) { // Otherwise the replicas may be evidence, which matters more than their space.
             for (ServerProcess replica : shard.nodes().subList(1, 3)) {
