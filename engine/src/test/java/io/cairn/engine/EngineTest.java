@@ -23,6 +23,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.types.string.Strings;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.LocalFiles;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
@@ -589,7 +590,7 @@ class EngineTest {
                 run(engine, i % 2, "SET", "k" + i, "v" + i);
             }
             id = engine.identity().id();
-            LiveCopy.take(directory, copy);
+            LiveDirectory.copy(directory, copy);
         } finally {
             engine.close();
         }

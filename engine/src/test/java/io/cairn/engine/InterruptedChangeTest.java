@@ -11,6 +11,7 @@ import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;
@@ -188,7 +189,7 @@ class InterruptedChangeTest {
         copies++;
         Path to = path.resolve("copy" + copies);
         try {
-            LiveCopy.take(from, to);
+            LiveDirectory.copy(from, to);
         } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
         }

@@ -12,6 +12,7 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.maintenance.ReplacedData;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.LocalFiles;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.WalOptions;
@@ -101,7 +102,7 @@ class ReplacedDataTest {
                         .contains(step)) {
                     try {
                         crashes.put(step, path.resolve(step.name()));
-                        LiveCopy.take(data(), path.resolve(step.name()));
+                        LiveDirectory.copy(data(), path.resolve(step.name()));
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
@@ -221,11 +222,9 @@ class ReplacedDataTest {
         }
     }
 
-    private static long bytes(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            return files.filter(Files::isRegularFile)
-                    .mapToLong(file -> file.toFile().length())
-                    .sum();
-        }
+    private static long bytes(Path directory) {
+        return LiveDirectory.files(directory).stream()
+                .mapToLong(file -> file.toFile().length())
+                .sum();
     }
 }

@@ -10,6 +10,7 @@ import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
@@ -253,7 +254,7 @@ class RewindTest {
                 Path copy = path.resolve("copy" + copies.size() + "-" + step);
                 copies.add(copy);
                 try {
-                    LiveCopy.take(data, copy);
+                    LiveDirectory.copy(data, copy);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.LiveCopy;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.KeyHash;
@@ -21,6 +20,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.types.FormatPage;
 import io.cairn.engine.types.string.Strings;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.LocalFiles;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.WalOptions;
@@ -127,7 +127,7 @@ class ImageTest {
         try (Engine engine = open()) {
             fill(engine);
             Objects.requireNonNull(engine.wal()).sync();
-            LiveCopy.take(wal, before);
+            LiveDirectory.copy(wal, before);
             write(engine, "precious", "1");
             engine.keepRows();
             id = engine.identity().id();

@@ -14,6 +14,7 @@ import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.disk.RocksRowStore;
+import io.cairn.testing.LiveDirectory;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -24,7 +25,6 @@ import java.util.HexFormat;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +33,8 @@ import org.rocksdb.LiveFileMetaData;
 
 /** Checks that a flipped bit is found and reported, and that background work continues around it. */
 class CorruptionTest {
+    private static final String WAL_SEGMENT = "[0-9]{20}[.]log";
+    private static final String BLOB_FILE = "[0-9]+[.]blob";
     private static final int KEYS = 4000;
     private static final long WEEK_MILLIS = TimeUnit.DAYS.toMillis(7);
 
@@ -78,12 +80,11 @@ class CorruptionTest {
         return Path.of(file.path(), file.fileName());
     }
 
-    private Path fileEndingIn(String suffix) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            return files.filter(file -> file.toString().endsWith(suffix))
-                    .findFirst()
-                    .orElseThrow();
-        }
+    private Path firstFile(String namePattern) {
+        return LiveDirectory.files(directory).stream()
+                .filter(file -> file.getFileName().toString().matches(namePattern))
+                .findFirst()
+                .orElseThrow();
     }
 
     /** Flips a bit, or flips it back. */
@@ -168,19 +169,19 @@ class CorruptionTest {
             assertEquals("", scrub(scrubber).problem());
 
             flip(table);
-            flip(fileEndingIn(".blob"));
-            flip(fileEndingIn(".log"), 1000);
+            flip(firstFile(BLOB_FILE));
+            flip(firstFile(WAL_SEGMENT), 1000);
             Scrubber.Status status = scrub(scrubber);
             assertEquals(2, status.corruptFiles());
             assertEquals(1, status.corruptSegments());
-            flip(fileEndingIn(".log"), 1000);
+            flip(firstFile(WAL_SEGMENT), 1000);
         }
         try (Engine engine = open()) {
             Scrubber scrubber = engine.janitor().scrubber();
             scrubber.runOnce();
             assertEquals(2, scrubber.status().corruptFiles(), "the report survives a restart");
 
-            flip(fileEndingIn(".blob"));
+            flip(firstFile(BLOB_FILE));
             Scrubber.Status status = scrub(scrubber);
             assertEquals(1, status.corruptFiles());
             assertEquals(0, status.corruptSegments());

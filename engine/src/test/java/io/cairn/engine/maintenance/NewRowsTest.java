@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.LiveCopy;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
@@ -27,6 +26,7 @@ import io.cairn.engine.types.element.Scored;
 import io.cairn.engine.types.set.Sets;
 import io.cairn.engine.types.zset.ScoredCursor;
 import io.cairn.engine.types.zset.SortedSets;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.time.Clock;
@@ -115,7 +115,7 @@ class NewRowsTest {
                 default -> {
                     if (random.nextBoolean()) { // a power cut: what was not flushed is gone
                         Path next = directory.resolve("rows" + directories++);
-                        LiveCopy.take(current, next);
+                        LiveDirectory.copy(current, next);
                         running.end();
                         current = next;
                     } else {
@@ -183,7 +183,7 @@ class NewRowsTest {
         }
         Sets.store(running.batch, 0, key, members);
         Path left = directory.resolve("left");
-        LiveCopy.take(current, left);
+        LiveDirectory.copy(current, left);
         running.end();
 
         running = new Running(left);

@@ -28,13 +28,13 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.set.SetEdit;
 import io.cairn.engine.types.set.Sets;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -169,7 +169,7 @@ class SlotsTest {
     @ValueSource(booleans = {false, true})
     void droppedSlotStaysEmptyAfterWalReplay(boolean memory) throws IOException {
         int slot = KeySlot.of(bytes("{a}"));
-        Path copy = directory.resolveSibling(directory.getFileName() + "-copy");
+        Path copy = copies.resolve("crashed");
         try (Engine engine = open(memory, true)) {
             run(0, "SET", "{a}1", "old");
             run(0, "SET", "{a}2", "old");
@@ -178,7 +178,7 @@ class SlotsTest {
             assertEquals(List.of("other"), keys(engine));
             run(0, "SET", "{a}2", "new");
             assertEquals(2, keys(engine).size());
-            copy(directory, copy); // as a crash would leave it: rows behind the log
+            LiveDirectory.copy(directory, copy); // as a crash would leave it: rows behind the log
         }
         directory = copy;
         try (Engine engine = open(memory, true)) {
@@ -190,10 +190,6 @@ class SlotsTest {
             assertNull(batch.read(0, bytes("{a}1")));
             assertArrayEquals(bytes("new"), MetaRow.payload(assertNotNullRow(batch.read(0, bytes("{a}2")))));
             batch.abandon();
-        }
-        try (var files = Files.walk(copy)) {
-            files.sorted((one, other) -> other.compareTo(one))
-                    .forEach(path -> path.toFile().delete());
         }
     }
 
@@ -214,7 +210,7 @@ class SlotsTest {
             assertSeen(List.of("{a}1", "{a}2", "other"));
             batch.exclusively(1_000_000, () -> batch.whole().importing("two", slot));
             engine.keepRows();
-            copy(directory, copies.resolve("crashed"));
+            LiveDirectory.copy(directory, copies.resolve("crashed"));
         }
         directory = copies.resolve("crashed");
         try (Engine engine = open(memory, true)) {
@@ -255,14 +251,6 @@ class SlotsTest {
     private static byte[] assertNotNullRow(byte[] row) {
         assertNotNull(row);
         return row;
-    }
-
-    private static void copy(Path from, Path to) throws IOException {
-        try (var files = Files.walk(from)) {
-            for (Path file : (Iterable<Path>) files::iterator) {
-                Files.copy(file, to.resolve(from.relativize(file).toString()));
-            }
-        }
     }
 
     @ParameterizedTest
@@ -338,7 +326,7 @@ class SlotsTest {
             Keyspace whole = engine.keyspace();
             Keyspace keyspace = new Keyspace(failing(whole.store(), write), whole.wal(), whole.state());
             assertThrows(StorageException.class, () -> SlotConversion.run(keyspace));
-            copy(directory, crashed);
+            LiveDirectory.copy(directory, crashed);
         }
         directory = crashed;
         try (Engine engine = open(false, true)) {

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.LiveCopy;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.Checkpoint;
@@ -23,6 +22,7 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.string.Strings;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.WalReader;
 import java.io.IOException;
@@ -177,7 +177,7 @@ class ApplierTest {
             intake.part(bytes("*3\r\n$3\r\nSET\r\n$4\r\nhalf\r\n$90"), 0);
             end = engine.offset();
             assertTrue(engine.applied() < end);
-            LiveCopy.take(directory.resolve("data"), copy);
+            LiveDirectory.copy(directory.resolve("data"), copy);
         }
         try (Engine engine = open(copy, memory)) {
             assertTrue(engine.isReplica());
@@ -197,7 +197,7 @@ class ApplierTest {
                 intake(engine).append(bytes(command("SET", "k" + i, "v", "PX", "5000")), 0);
                 now += 100;
             }
-            LiveCopy.take(directory.resolve("data"), copy);
+            LiveDirectory.copy(directory.resolve("data"), copy);
             now += 1000;
             applyAll(engine);
             assertExpiries(engine);
@@ -511,7 +511,7 @@ class ApplierTest {
 
     private static void take(Path from, Path to) {
         try {
-            LiveCopy.take(from, to);
+            LiveDirectory.copy(from, to);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -540,7 +540,7 @@ class ApplierTest {
         Path copy = directory.resolve("copy");
         try (Engine engine = replica(false)) {
             intake(engine).append(bytes(SET_A + command("XADD", "s", "1")), 0);
-            LiveCopy.take(directory.resolve("data"), copy);
+            LiveDirectory.copy(directory.resolve("data"), copy);
         }
         Path current = copy.resolve("CURRENT");
         java.nio.file.Files.writeString(

@@ -8,7 +8,6 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.cairn.engine.Engine;
-import io.cairn.engine.LiveCopy;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.Checkpoint;
@@ -31,6 +30,7 @@ import io.cairn.replication.quorum.VoterState;
 import io.cairn.snapshot.chunk.Chunk;
 import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.snapshot.chunk.ChunkSource;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.dataset.Dump;
 import io.cairn.wal.Region;
 import io.cairn.wal.WalOptions;
@@ -188,7 +188,7 @@ class ChunkDownloadTest {
     /** Stops the node, and makes what a killed process would have left the next data directory. */
     private void kill() throws IOException {
         Path left = path.resolve("crash" + ++crashes);
-        LiveCopy.take(directory, left);
+        LiveDirectory.copy(directory, left);
         stop();
         directory = left;
     }
@@ -279,7 +279,7 @@ class ChunkDownloadTest {
         assertTrue(EXPECTED.equals(found), "the data differs");
         assertNothingPartial();
         Path copy = path.resolve("checked");
-        LiveCopy.take(directory, copy);
+        LiveDirectory.copy(directory, copy);
         assertEquals(List.of(), new DirectoryCheck(copy).run().findings());
     }
 
@@ -368,7 +368,7 @@ class ChunkDownloadTest {
         run(onSnapshot);
         Files.delete(blocker);
         Path left = path.resolve("crash");
-        LiveCopy.take(directory, left);
+        LiveDirectory.copy(directory, left);
         run(onLink);
         assertEquals(LinkState.CONNECT, link.state());
         assertNothingPartial();

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.cairn.engine.EarlierRows;
 import io.cairn.engine.Engine;
-import io.cairn.engine.LiveCopy;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.Checkpoint;
@@ -32,6 +31,7 @@ import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.LinkState;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.snapshot.digest.DumpDiff;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalReader;
@@ -221,7 +221,7 @@ final class SimulatedNode {
     /** Dies: what a killed process leaves is what the next life begins with. */
     void crash() throws IOException, InterruptedException {
         Path left = home.resolveSibling(home.getFileName() + "-life-" + ++lives);
-        LiveCopy.take(directory, left);
+        LiveDirectory.copy(directory, left);
         MovedDirectory.markAsOriginal(left);
         stop();
         directory = left;
@@ -238,7 +238,7 @@ final class SimulatedNode {
     /** While it is down, its data directory is replaced by a copy of another node's, as a kill of that one would leave it. */
     void becomeCopyOf(SimulatedNode other) throws IOException {
         Path copy = home.resolveSibling(home.getFileName() + "-life-" + ++lives);
-        LiveCopy.take(other.directory, copy);
+        LiveDirectory.copy(other.directory, copy);
         directory = copy;
     }
 

@@ -21,6 +21,7 @@ import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.types.element.ElementRows;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
@@ -106,7 +107,7 @@ class CheckIT {
     private void copy(String original) throws IOException {
         data = path.resolve("data");
         Directories.delete(data);
-        Directories.copy(originals.resolve(original), data);
+        LiveDirectory.copy(originals.resolve(original), data);
     }
 
     /** Runs the command, and requires that it changes no file. */
@@ -195,7 +196,7 @@ class CheckIT {
     void namesWalOfAnotherNode() throws IOException {
         copy("rocksdb");
         Directories.delete(data.resolve("gen-000001/wal"));
-        Directories.copy(originals.resolve("memory/gen-000001/wal"), data.resolve("gen-000001/wal"));
+        LiveDirectory.copy(originals.resolve("memory/gen-000001/wal"), data.resolve("gen-000001/wal"));
         requireReport(3, "does not continue the rows");
     }
 

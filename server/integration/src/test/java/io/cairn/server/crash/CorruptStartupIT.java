@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -84,10 +85,10 @@ class CorruptStartupIT {
     private void refuses(String what, String says, Change damage) throws Exception {
         Path whole = path.resolve("whole");
         if (!Files.exists(whole)) {
-            Directories.copy(data, whole);
+            LiveDirectory.copy(data, whole);
         }
         Directories.delete(data);
-        Directories.copy(whole, data);
+        LiveDirectory.copy(whole, data);
         damage.run();
         Files.deleteIfExists(path.resolve("log"));
         Map<String, Integer> before = Directories.fingerprint(data);
@@ -202,7 +203,7 @@ class CorruptStartupIT {
         Path wal = generation().resolve("wal");
         refuses("log of another node", "does not match", () -> {
             Directories.delete(wal);
-            Directories.copy(other.resolve("gen-000001").resolve("wal"), wal);
+            LiveDirectory.copy(other.resolve("gen-000001").resolve("wal"), wal);
         });
     }
 

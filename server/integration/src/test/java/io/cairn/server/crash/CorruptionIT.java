@@ -10,12 +10,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.server.cli.Cairn;
 import io.cairn.server.tool.Console;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.ByteArrayOutputStream;
-import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -64,7 +64,7 @@ final class CorruptionIT {
     /** Flips a bit in every file with the suffix that contains the middle of a value. */
     private static void corrupt(Path root, String suffix, String value) throws IOException {
         int flipped = 0;
-        for (Path file : files(root.toFile(), suffix).toList()) {
+        for (Path file : files(root, suffix).toList()) {
             int at = Files.readString(file, ISO_8859_1).indexOf(value.substring(50, 70));
             if (at >= 0) {
                 try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
@@ -77,20 +77,8 @@ final class CorruptionIT {
         assertTrue(flipped > 0, "no file has the value");
     }
 
-    /** Unlike {@link Files#walk}, it tolerates the temporary files that a running server deletes. */
-    private static Stream<Path> files(File root, String suffix) {
-        File[] children = root.listFiles();
-        return children == null
-                ? Stream.of(root.toPath()).filter(file -> file.toString().endsWith(suffix))
-                : Stream.of(children).flatMap(child -> files(child, suffix));
-    }
-
-    private static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file)));
-            }
-        }
+    private static Stream<Path> files(Path root, String suffix) {
+        return LiveDirectory.files(root).stream().filter(file -> file.toString().endsWith(suffix));
     }
 
     private int cairn(Object... args) {
@@ -322,7 +310,7 @@ final class CorruptionIT {
             client.succeed("APPEND", "long", "tail");
             client.succeed("SET", "unreadable", unreadable);
             client.succeed("SET", "later", "v");
-            copy(data, crashed);
+            LiveDirectory.copy(data, crashed);
         }
         corrupt(crashed, ".sst", values.get(500));
         corrupt(crashed, ".sst", items.get(50));

@@ -3,6 +3,7 @@ package io.cairn.server.crash;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.state.Step;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -77,7 +78,7 @@ class CrashIT {
                 assertTrue(status == CrashChild.HALTED || status == 137, "status " + status + "\n" + child.messages());
                 Soundness.require(data);
                 Path copy = path.resolve("copy");
-                Directories.copy(data, copy);
+                LiveDirectory.copy(data, copy);
                 Aftermath after = Aftermath.of(copy, memory);
                 Directories.delete(copy);
                 writers.forEach(writer -> writer.settle(after.values()));

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Copies, deletes and compares directory trees.
+ * Deletes and compares directory trees.
  *
  * <p><i>Immutable.</i>
  */
@@ -21,14 +21,6 @@ final class Directories {
     private static List<Path> files(Path directory) throws IOException {
         try (Stream<Path> walk = Files.walk(directory)) {
             return walk.sorted(Comparator.reverseOrder()).toList();
-        }
-    }
-
-    /** Copies everything into a directory that does not exist. */
-    static void copy(Path from, Path to) throws IOException {
-        List<Path> all = files(from);
-        for (int i = all.size() - 1; i >= 0; i--) {
-            Files.copy(all.get(i), to.resolve(from.relativize(all.get(i)).toString()));
         }
     }
 

@@ -4,6 +4,7 @@ import static io.cairn.testing.peer.Await.awaitInStep;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.peer.RespClient;
@@ -57,7 +58,7 @@ class HistoriesIT {
             client.succeed("SET", "key", "of both");
             origin.terminate();
         }
-        Directories.copy(path.resolve("one"), path.resolve("other"));
+        LiveDirectory.copy(path.resolve("one"), path.resolve("other"));
         try (ServerChild one = start("one");
                 RespClient ofOne = one.connect();
                 ServerChild other = start("other");

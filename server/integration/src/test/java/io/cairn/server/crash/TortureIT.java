@@ -9,6 +9,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.SlowReads;
@@ -265,7 +266,7 @@ class TortureIT {
 
     private void settle() throws IOException {
         Path copy = path.resolve("copy");
-        Directories.copy(primaryData, copy);
+        LiveDirectory.copy(primaryData, copy);
         try (Engine engine = Aftermath.open(copy, directives.contains("memory"))) {
             Contents contents =
                     Contents.of(engine.keyspace().store(), engine.keyspace().state());

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.LiveCopy;
 import io.cairn.server.differential.Peer;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
@@ -162,7 +162,7 @@ class QuorumIT {
         primary.awaitCounting(1);
         write(primary, "1");
         Path backup = path.resolve("backup");
-        LiveCopy.take(primary.directory(), backup);
+        LiveDirectory.copy(primary.directory(), backup);
         write(primary, "2");
 
         for (Path directory : List.of(backup, path.resolve("empty"))) {
@@ -306,7 +306,7 @@ class QuorumIT {
         write(primary, "1");
         String id = original.field("repl_node_id");
         RestartableNode clone = node(1);
-        LiveCopy.take(original.directory(), clone.directory());
+        LiveDirectory.copy(original.directory(), clone.directory());
         Files.delete(clone.directory().resolve("quorum.id")); // a block-level clone has the same inode
         Files.createLink(
                 clone.directory().resolve("quorum.id"), original.directory().resolve("quorum.id"));
@@ -337,7 +337,7 @@ class QuorumIT {
         RestartableNode replica = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(1);
         Path backup = path.resolve("backup");
-        LiveCopy.take(replica.directory(), backup);
+        LiveDirectory.copy(replica.directory(), backup);
         write(primary, "1");
         primary.stop();
         replica.stop();

@@ -7,13 +7,13 @@ import static io.cairn.server.backup.tool.RestoreChecks.restoredKeys;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
 import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,16 +66,6 @@ final class ArchiveOwnerIT {
         archive = directory.resolve("archive");
     }
 
-    private void copy(String from, String to) throws IOException {
-        try (Stream<Path> files = Files.walk(directory.resolve(from))) {
-            for (Path file : files.toList()) {
-                Files.copy(
-                        file,
-                        directory.resolve(to).resolve(directory.resolve(from).relativize(file)));
-            }
-        }
-    }
-
     @Test
     void aRestoredCopyIsRefusedUntilItClaimsTheArchive() throws IOException {
         try (Node live = new Node("live")) {
@@ -103,7 +93,7 @@ final class ArchiveOwnerIT {
         try (Node first = new Node("first")) {
             first.archive("early");
         }
-        copy("first", "clone");
+        LiveDirectory.copy(directory.resolve("first"), directory.resolve("clone"));
         try (Node first = new Node("first")) {
             first.archive("first");
             try (Node clone = new Node("clone")) {

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.server.differential.Peer;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RawClient;
@@ -57,10 +58,8 @@ final class BackupIT {
 
     private Map<Path, FileTime> files() throws IOException {
         Map<Path, FileTime> times = new TreeMap<>();
-        try (Stream<Path> files = Files.walk(archive)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                times.put(file, Files.getLastModifiedTime(file));
-            }
+        for (Path file : LiveDirectory.files(archive)) {
+            times.put(file, Files.getLastModifiedTime(file));
         }
         return times;
     }
@@ -564,16 +563,14 @@ final class BackupIT {
 
     /** Corrupts a segment that is full but not archived yet. */
     private static void flipAByteOfTheLog(Path data) throws IOException {
-        try (Stream<Path> files = Files.walk(data)) {
-            Path segment = files.filter(file -> file.getFileName().toString().matches("[0-9]{20}[.]log"))
-                    .sorted()
-                    .skip(3)
-                    .findFirst()
-                    .orElseThrow();
-            byte[] bytes = Files.readAllBytes(segment);
-            bytes[bytes.length / 2] ^= 1;
-            Files.write(segment, bytes);
-        }
+        Path segment = LiveDirectory.files(data).stream()
+                .filter(file -> file.getFileName().toString().matches("[0-9]{20}[.]log"))
+                .skip(3)
+                .findFirst()
+                .orElseThrow();
+        byte[] bytes = Files.readAllBytes(segment);
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(segment, bytes);
     }
 
     /** Corrupt staging files are rewritten or discarded, and archiving continues. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.peer.S3Server;
@@ -57,10 +58,8 @@ final class ObjectStorageIT {
         return RestoreChecks.restoredKeys(url, Files.createTempDirectory(directory, "restored"), target);
     }
 
-    private List<Path> objects(String prefix) throws IOException {
-        try (Stream<Path> files = Files.walk(s3.file(prefix))) {
-            return files.filter(Files::isRegularFile).sorted().toList();
-        }
+    private List<Path> objects(String prefix) {
+        return LiveDirectory.files(s3.file(prefix));
     }
 
     @Test

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.TestClock;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
@@ -105,15 +106,7 @@ final class SilentFailuresIT {
     /** Both timelines write records of the same lengths, so their parts start at the same offsets. */
     private void resetToASnapshot(String... directives) throws IOException {
         write("data", directives, "first");
-        try (Stream<Path> files = Files.walk(directory.resolve("data"))) {
-            for (Path file : files.toList()) {
-                Files.copy(
-                        file,
-                        directory
-                                .resolve("snapshot")
-                                .resolve(directory.resolve("data").relativize(file)));
-            }
-        }
+        LiveDirectory.copy(directory.resolve("data"), directory.resolve("snapshot"));
         write("data", directives, "old1", "BACKUP", "old2", "old3");
         if (directives[0].equals("--archive-dir")) {
             try (RunningServer server = start("snapshot", directives)) {
