@@ -55,7 +55,7 @@ public final class Main {
     /** Starts the server; {@code --version} and {@code --help} print and return. */
     public static void serve(String... args) {
         if (System.getProperty("io.netty.noUnsafe") == null) {
-            // The default is true from Java 25 on, and then the limits of scripts cannot be enforced reliably.
+            // The default is true from Java 25 on. This gives Netty the same buffers on all versions of Java.
             System.setProperty("io.netty.noUnsafe", "false");
         }
         if (args.length == 1 && (args[0].equals("--version") || args[0].equals("-v"))) {

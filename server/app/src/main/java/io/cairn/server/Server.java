@@ -265,7 +265,7 @@ public final class Server implements AutoCloseable {
         try {
             new Addresses(configuration, network).listen();
             monitoring.listen();
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             stopServices();
             throw e;
         }
@@ -310,17 +310,26 @@ public final class Server implements AutoCloseable {
             server = new Server(configuration, engine, executor, dump, broker, shutdown, cluster, undo);
             undo.clear();
             server.listen();
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             undo.forEach(Runnable::run);
-            engine.close();
+            closeAfter(e, engine);
             throw e;
         }
         try {
             server.load(settings, dump, succession);
             return server;
-        } catch (IOException | RuntimeException e) {
-            server.close();
+        } catch (IOException | RuntimeException | Error e) {
+            closeAfter(e, server);
             throw e;
+        }
+    }
+
+    /** The host of an embedded server outlives even an {@link Error}, so a failed start must release everything. */
+    private static void closeAfter(Throwable failure, AutoCloseable resource) {
+        try {
+            resource.close();
+        } catch (Exception | Error e) {
+            failure.addSuppressed(e);
         }
     }
 
@@ -441,10 +450,14 @@ public final class Server implements AutoCloseable {
             return;
         }
         closed = true;
-        savePoints.close();
-        shutdownSequence.beforeClose();
-        engine.context().preempt(this::stopServices);
-        engine.close();
+        try {
+            savePoints.close();
+            shutdownSequence.beforeClose();
+        } finally {
+            // If a service cannot be stopped, the engine stays open: using a closed RocksDB would crash the JVM.
+            engine.context().preempt(this::stopServices);
+            engine.close();
+        }
         LOG.info("server stopped offset={}", engine.offset());
     }
 

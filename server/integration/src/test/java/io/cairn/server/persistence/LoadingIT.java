@@ -4,9 +4,12 @@ import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.server.Server;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
@@ -43,11 +46,7 @@ final class LoadingIT {
         private final CompletableFuture<Server> server;
 
         SlowStart(String... directives) throws IOException {
-            List<String> args = new ArrayList<>(List.of("--port", Integer.toString(port), "--bind", "127.0.0.1"));
-            args.addAll(List.of("--dir", directory.toString(), "--min-free-disk-bytes", "0"));
-            args.addAll(List.of(directives));
-            Configuration configuration = new Configuration();
-            ConfigFile.load(configuration, args.toArray(String[]::new));
+            Configuration configuration = configure(port, directives);
             server = CompletableFuture.supplyAsync(
                     () -> start(configuration), task -> new Thread(task, "start").start());
         }
@@ -91,6 +90,15 @@ final class LoadingIT {
         }
     }
 
+    private Configuration configure(int port, String... directives) throws IOException {
+        List<String> args = new ArrayList<>(List.of("--port", Integer.toString(port), "--bind", "127.0.0.1"));
+        args.addAll(List.of("--dir", directory.toString(), "--min-free-disk-bytes", "0"));
+        args.addAll(List.of(directives));
+        Configuration configuration = new Configuration();
+        ConfigFile.load(configuration, args.toArray(String[]::new));
+        return configuration;
+    }
+
     private void writeAppendOnlyFile() throws IOException {
         String commands = RawClient.request("SELECT", "0") + RawClient.request("SET", "a", "1");
         Files.writeString(directory.resolve("appendonly.aof"), commands, StandardCharsets.US_ASCII);
@@ -132,6 +140,24 @@ final class LoadingIT {
             assertEquals("$1\r\n1\r\n", wire.call("GET", "a"));
             assertEquals("$5\r\nearly\r\n", wire.call("CLIENT", "GETNAME"));
             assertFalse(wire.call("INFO", "persistence").contains("loading_"));
+        }
+    }
+
+    /** The host of an embedded server continues to run, and may try again. */
+    @Test
+    void errorDuringStartupReleasesThePortAndTheDirectory() throws IOException {
+        Configuration configuration = configure(FreePort.find(), "--replicaof", "127.0.0.1 " + FreePort.find());
+        Error error = new OutOfMemoryError("simulated");
+        StepObserver failing = step -> {
+            if (step == Step.BEFORE_CURRENT) {
+                throw error;
+            }
+        };
+        assertSame(error, assertThrows(Error.class, () -> Server.start(configuration, (save, force) -> {}, failing)));
+        assertEquals(List.of(), List.of(error.getSuppressed()));
+        try (Server server = Server.start(configuration, (save, force) -> {});
+                RawClient wire = new RawClient(server.port())) {
+            assertEquals(":0\r\n", wire.call("DBSIZE"));
         }
     }
 
