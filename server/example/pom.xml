@@ -15,16 +15,15 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <!-- Only for Cairn's build, which runs the lints in a second directory and isolates test JVMs from the network. -->
+    <!-- Only for Cairn's build, which runs the lints in a second directory. -->
     <cairn.build>target</cairn.build>
-    <jvm>${project.basedir}/../../bin/java-isolated</jvm>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.cairn</groupId>
       <artifactId>cairn-junit</artifactId>
-      <version>${project.version}</version>
+      <version>1.0.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -106,4 +105,19 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Only for Cairn's build, which isolates test JVMs from the network. -->
+    <profile>
+      <id>isolated</id>
+      <activation>
+        <file>
+          <exists>${basedir}/../../bin/java-isolated</exists>
+        </file>
+      </activation>
+      <properties>
+        <jvm>${project.basedir}/../../bin/java-isolated</jvm>
+      </properties>
+    </profile>
+  </profiles>
 </project>
