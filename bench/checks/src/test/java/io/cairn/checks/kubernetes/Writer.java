@@ -86,6 +86,7 @@ final class Writer implements AutoCloseable {
             reply = call(pod, command);
         }
         if (reply instanceof RespClient.Failure failure) {
+            connections.remove(pod).close(); // Sentinel disconnects the clients of a node that it reconfigures
             throw new IOException(failure.message());
         }
         target = pod;

@@ -1,11 +1,13 @@
 package io.cairn.server.join;
 
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /** The servers of one test. */
 final class Nodes implements AutoCloseable {
@@ -43,6 +45,20 @@ final class Nodes implements AutoCloseable {
     static String call(String address, Object... command) throws IOException {
         try (RespClient client = new RespClient(port(address))) {
             return client.text(command);
+        }
+    }
+
+    /** Runs CLUSTER FAILOVER, and repeats it if it times out on a busy machine. */
+    static void promote(String address) throws IOException {
+        long[] nextAttemptNanos = {System.nanoTime()};
+        try (RespClient client = new RespClient(port(address))) {
+            Await.await("the replica takes over", () -> {
+                if (System.nanoTime() - nextAttemptNanos[0] >= 0) {
+                    nextAttemptNanos[0] = System.nanoTime() + TimeUnit.SECONDS.toNanos(6);
+                    client.call("CLUSTER", "FAILOVER");
+                }
+                return client.text("CLUSTER", "NODES").contains("myself,master");
+            });
         }
     }
 

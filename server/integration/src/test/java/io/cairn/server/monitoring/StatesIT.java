@@ -172,7 +172,8 @@ final class StatesIT {
             cache.read("k", 4);
             Await.awaitText("Hit ratio</th><td>25", () -> Watcher.get(metrics, "/"));
             assertTrue(Watcher.get(metrics, "/").contains("Live data"));
-            long size = cache.awaitSize();
+            assertTrue(cache.awaitSize() > 1000);
+            long size = cache.number("used_disk_dataset");
             Await.awaitText("\ncairn_disk_dataset_bytes " + size, () -> Watcher.get(metrics, "/metrics"));
         }
     }
