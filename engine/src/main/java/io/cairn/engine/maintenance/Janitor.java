@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  *       and wakes the other tasks if anything was written or a key has expired. On an idle server it runs once per
  *       second, or when a key expires.
  *   <li>{@code janitor} expires keys, and evicts them from the memory engine. The {@link DiskEvictor} has its own threads.
- *   <li>{@code log-retention} flushes rows, and deletes old WAL segments and expired {@link ReplacedData}.
+ *   <li>{@code wal-retention} flushes rows, and deletes old WAL segments and expired {@link ReplacedData}.
  *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
  *   <li>{@code idle-compaction} reclaims the space of deleted rows when there are too few writes to do so, and rewrites
  *       SST files that are outdated, tiny or worth recompressing.
@@ -90,7 +90,7 @@ public final class Janitor {
         LogRetentionTask retention = new LogRetentionTask(active, context, options, space);
         deletions = new Task("janitor", () -> IDLE_MILLIS, context, this::deleteKeys);
         others = List.of(
-                new Task("log-retention", () -> IDLE_MILLIS, context, () -> retain(retention)),
+                new Task("wal-retention", () -> IDLE_MILLIS, context, () -> retain(retention)),
                 deletions,
                 new Task("garbage", () -> IDLE_MILLIS, context, this::collect));
         watch = new Task("free-space", this::delayMillis, context, this::checkAndWake);

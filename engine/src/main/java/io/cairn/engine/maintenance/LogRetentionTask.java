@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>When disk space runs low, segments that are no longer needed are deleted before writes are refused.
  *
- * <p><i>Confined to the log-retention thread.</i>
+ * <p><i>Confined to the wal-retention thread.</i>
  */
 final class LogRetentionTask {
     private static final Logger LOG = LoggerFactory.getLogger(LogRetentionTask.class);

@@ -46,7 +46,7 @@ public final class Workbench implements AutoCloseable {
     public static Workbench reluctant(RowStore store, Limits limits, Random random, int oneIn) {
         return random.nextBoolean()
                 ? new Workbench(store, limits, true)
-                : new Workbench(new ReluctantStore(store, random, oneIn), limits, false);
+                : new Workbench(new WouldBlockStore(store, random, oneIn), limits, false);
     }
 
     private Workbench(RowStore store, Limits limits, boolean mayWaitForDisk) {
@@ -128,7 +128,7 @@ public final class Workbench implements AutoCloseable {
     @Override
     public void close() {
         batch.abandon();
-        if (store instanceof ReluctantStore reluctant && reluctant.openCursors() != 0) {
+        if (store instanceof WouldBlockStore reluctant && reluctant.openCursors() != 0) {
             throw new AssertionError(reluctant.openCursors() + " cursors were left open");
         }
         context.keyspace().close();

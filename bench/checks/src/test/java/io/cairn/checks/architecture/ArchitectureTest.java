@@ -444,8 +444,8 @@ class ArchitectureTest {
                     "Tls"));
 
     private record Together(String why, String directory, String... classes) {
-        Circles.Circle circle() {
-            return new Circles.Circle(directory, Set.of(classes));
+        DependencyCycles.Circle circle() {
+            return new DependencyCycles.Circle(directory, Set.of(classes));
         }
     }
 
@@ -515,8 +515,9 @@ class ArchitectureTest {
 
     @Test
     void classesOfAPackageFormNoNewCycles() {
-        List<Circles.Circle> found = Circles.of(CLASSES);
-        List<Circles.Circle> known = CIRCLES.stream().map(Together::circle).toList();
+        List<DependencyCycles.Circle> found = DependencyCycles.of(CLASSES);
+        List<DependencyCycles.Circle> known =
+                CIRCLES.stream().map(Together::circle).toList();
         assertEquals(
                 List.of(),
                 found.stream()

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
-import io.cairn.testing.server.Alike;
 import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.ReplyComparison;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -229,7 +229,7 @@ final class AclIT {
                     RawClient theirs = new RawClient(redis.port())) {
                 mine.call("HELLO", protocol);
                 theirs.call("HELLO", protocol);
-                Alike.answer(theirs, mine, LINES);
+                ReplyComparison.answer(theirs, mine, LINES);
             }
         }
     }
@@ -241,7 +241,7 @@ final class AclIT {
                     RunningServer ours = RunningServer.inMemory();
                     RawClient mine = ours.connect();
                     RawClient theirs = new RawClient(redis.port())) {
-                Alike.answer(theirs, mine, LATER_LINES, AclIT::masked);
+                ReplyComparison.answer(theirs, mine, LATER_LINES, AclIT::masked);
             }
         }
     }
@@ -252,7 +252,7 @@ final class AclIT {
                 RunningServer ours = RunningServer.inMemory();
                 RawClient mine = ours.connect();
                 RawClient theirs = new RawClient(redis.port())) {
-            Alike.answer(theirs, mine, """
+            ReplyComparison.answer(theirs, mine, """
                     acl setuser bob on >right +@all
                     hello 2 auth bob right nonsense
                     acl whoami
@@ -274,7 +274,7 @@ final class AclIT {
                     RunningServer ours = RunningServer.inMemory();
                     RawClient mine = ours.connect();
                     RawClient theirs = new RawClient(redis.port())) {
-                Alike.answer(theirs, mine, """
+                ReplyComparison.answer(theirs, mine, """
                         acl setuser bob on nopass (+sort %R~* %W~x) (+sort ~src ~dst)
                         acl setuser al on nopass +sort|src %R~*
                         rpush src 2 1
@@ -308,7 +308,7 @@ final class AclIT {
                 RunningServer ours = RunningServer.inMemory();
                 RawClient mine = ours.connect();
                 RawClient theirs = new RawClient(redis.port())) {
-            Alike.answer(theirs, mine, """
+            ReplyComparison.answer(theirs, mine, """
                     auth nobody x
                     acl log
                     hello 3 auth nobody x
@@ -333,7 +333,7 @@ final class AclIT {
                 RunningServer ours = RunningServer.inMemory();
                 RawClient mine = ours.connect();
                 RawClient theirs = new RawClient(redis.port())) {
-            Alike.answer(theirs, mine, """
+            ReplyComparison.answer(theirs, mine, """
                     acl setuser bob on nopass ~k resetchannels &c +@all -set
                     auth bob x
                     set a b
@@ -379,7 +379,7 @@ final class AclIT {
                 RunningServer ours = RunningServer.inMemory(users);
                 RawClient mine = ours.connect();
                 RawClient theirs = new RawClient(redis.port())) {
-            Alike.answer(theirs, mine, """
+            ReplyComparison.answer(theirs, mine, """
                 auth pinger wrong
                 ping
                 auth pinger pingpass

@@ -4,7 +4,7 @@ import static io.cairn.testing.server.Scene.transcript;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
@@ -238,7 +238,7 @@ final class UsersIT {
         try (RunningServer ours = RunningServer.start("--user", "reader", "on", "nopass", "~*", "+get", "+exec");
                 RawClient client = ours.connect()) {
             client.call("SET", "k", "1");
-            ReluctantStore.install(ours.context(), new Random(1), 2);
+            WouldBlockStore.install(ours.context(), new Random(1), 2);
             for (int i = 0; i < 20; i++) {
                 client.call("AUTH", "default", "");
                 client.call("MULTI");
@@ -258,7 +258,7 @@ final class UsersIT {
                 RawClient client = ours.connect()) {
             operator.call("SET", "k", "1");
             client.call("AUTH", "reader", "");
-            ReluctantStore.install(ours.context(), new Random(1), 1);
+            WouldBlockStore.install(ours.context(), new Random(1), 1);
             for (int i = 0; i < 5; i++) {
                 client.send(RawClient.request("GET", "k") + RawClient.request("GET", "other"));
                 assertEquals("$1\r\n1\r\n", client.reply());

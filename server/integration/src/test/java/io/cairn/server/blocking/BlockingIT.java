@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.server.differential.Peer;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.server.Logged;
@@ -525,7 +525,7 @@ final class BlockingIT {
     void matchesARealServerWithDiskWaits(long seed) throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
-            ReluctantStore.install(server.context(), new Random(seed), 3);
+            WouldBlockStore.install(server.context(), new Random(seed), 3);
             for (Map.Entry<String, Play> play : plays().entrySet()) {
                 assertEquals(transcript(play, peer.port()), transcript(play, server.port()), play.getKey());
             }

@@ -4,7 +4,7 @@ import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.server.differential.Peer;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.server.RawClient;
@@ -350,7 +350,7 @@ final class BlockingStreamsIT {
     void matchesARealServerWithDiskWaits(long seed) throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
-            ReluctantStore.install(server.context(), new Random(seed), 4);
+            WouldBlockStore.install(server.context(), new Random(seed), 4);
             play(peer, server, seed);
         }
     }

@@ -2,7 +2,7 @@ package io.cairn.server.blocking;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
@@ -56,7 +56,7 @@ final class ConcurrentBlockingIT {
     void everyElementIsDeliveredOnceWithDiskWaits(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory()) {
             Random random = new Random(seed);
-            ReluctantStore.install(server.context(), new Random(seed), 4);
+            WouldBlockStore.install(server.context(), new Random(seed), 4);
             play(server, random);
         }
     }

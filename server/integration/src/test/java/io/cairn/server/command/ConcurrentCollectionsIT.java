@@ -2,7 +2,7 @@ package io.cairn.server.command;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
 import io.cairn.testing.Seeded;
@@ -40,7 +40,7 @@ final class ConcurrentCollectionsIT {
     void answersEachClientAsARealServerDoesWithDiskWaits(long seed) throws Exception {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start(SMALL_CACHES)) {
-            ReluctantStore.install(server.context(), new Random(seed), 500);
+            WouldBlockStore.install(server.context(), new Random(seed), 500);
             play(peer, server, seed);
         }
     }

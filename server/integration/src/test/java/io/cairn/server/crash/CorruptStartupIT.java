@@ -53,7 +53,7 @@ class CorruptStartupIT {
     }
 
     private ServerChild start(String... directives) throws IOException {
-        List<String> all = new ArrayList<>(Aftermath.DIRECTIVES);
+        List<String> all = new ArrayList<>(CrashedState.DIRECTIVES);
         all.addAll(List.of(directives));
         return ServerChild.start(data, path.resolve("log"), null, 0, all);
     }
@@ -193,7 +193,7 @@ class CorruptStartupIT {
     @Test
     void refusesTheWalOfAnotherNode() throws Exception {
         Path other = path.resolve("other");
-        try (ServerChild server = ServerChild.start(other, path.resolve("log"), null, 0, Aftermath.DIRECTIVES);
+        try (ServerChild server = ServerChild.start(other, path.resolve("log"), null, 0, CrashedState.DIRECTIVES);
                 RespClient client = server.connect()) {
             for (int i = 0; i < 400; i++) {
                 client.succeed("SET", "key" + i, "another value ".repeat(80));

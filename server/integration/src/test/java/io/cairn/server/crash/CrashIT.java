@@ -55,7 +55,7 @@ class CrashIT {
         SplittableRandom random = new SplittableRandom(seed);
         Path data = path.resolve("data");
         Path log = path.resolve("log");
-        List<String> directives = new ArrayList<>(Aftermath.DIRECTIVES);
+        List<String> directives = new ArrayList<>(CrashedState.DIRECTIVES);
         directives.addAll(List.of("--appendfsync", appendfsync, "--engine", memory ? "memory" : "rocksdb"));
         List<Writer> writers = new ArrayList<>();
         for (int i = 0; i < WRITERS; i++) {
@@ -79,7 +79,7 @@ class CrashIT {
                 Soundness.require(data);
                 Path copy = path.resolve("copy");
                 LiveDirectory.copy(data, copy);
-                Aftermath after = Aftermath.of(copy, memory);
+                CrashedState after = CrashedState.of(copy, memory);
                 Directories.delete(copy);
                 writers.forEach(writer -> writer.settle(after.values()));
                 assertTrue(after.offset() >= offset, "offset went back");

@@ -39,7 +39,7 @@ class DiskFullIT {
     @Test
     void writesStopAtTheWatermarkAndResumeAutomatically() throws Exception {
         try (ServerChild server =
-                        ServerChild.start(path.resolve("data"), path.resolve("log"), null, 0, Aftermath.DIRECTIVES);
+                        ServerChild.start(path.resolve("data"), path.resolve("log"), null, 0, CrashedState.DIRECTIVES);
                 RespClient client = server.connect()) {
             client.succeed("SET", "key", "value");
             client.succeed("CONFIG", "SET", "min-free-disk-bytes", "1125899906842624");
@@ -63,7 +63,7 @@ class DiskFullIT {
     @Test
     void deletionsAreAcceptedOnANearlyFullDisk() throws Exception {
         try (ServerChild server =
-                        ServerChild.start(path.resolve("data"), path.resolve("log"), null, 0, Aftermath.DIRECTIVES);
+                        ServerChild.start(path.resolve("data"), path.resolve("log"), null, 0, CrashedState.DIRECTIVES);
                 RespClient client = server.connect()) {
             client.succeed("RPUSH", "list", "a", "b", "c");
             client.succeed("MSET", "a", "1", "b", "1", "c", "1", "d", "1");
@@ -87,9 +87,9 @@ class DiskFullIT {
     @Test
     void replicaAcceptsNoSnapshotOnANearlyFullDisk() throws Exception {
         try (ServerChild primary = ServerChild.start(
-                        path.resolve("primary"), path.resolve("log1"), null, 0, Aftermath.DIRECTIVES);
-                ServerChild replica =
-                        ServerChild.start(path.resolve("data"), path.resolve("log2"), null, 0, Aftermath.DIRECTIVES);
+                        path.resolve("primary"), path.resolve("log1"), null, 0, CrashedState.DIRECTIVES);
+                ServerChild replica = ServerChild.start(
+                        path.resolve("data"), path.resolve("log2"), null, 0, CrashedState.DIRECTIVES);
                 RespClient there = primary.connect();
                 RespClient here = replica.connect()) {
             there.succeed("SET", "key", "value");
@@ -111,7 +111,7 @@ class DiskFullIT {
             try (RedisProcess primary = RedisProcess.start(path);
                     RespClient there = primary.client();
                     ServerChild replica = ServerChild.start(
-                            disk.root().resolve("data"), path.resolve("log"), null, 0, Aftermath.DIRECTIVES);
+                            disk.root().resolve("data"), path.resolve("log"), null, 0, CrashedState.DIRECTIVES);
                     RespClient here = replica.connect()) {
                 here.succeed("CONFIG", "SET", "min-free-disk-bytes", "0");
                 here.succeed("SET", "old", "value");
@@ -197,7 +197,7 @@ class DiskFullIT {
 
     private void fillAndRecover(SmallDisk disk) throws Exception {
         Path data = disk.root().resolve("data");
-        List<String> directives = new ArrayList<>(Aftermath.DIRECTIVES);
+        List<String> directives = new ArrayList<>(CrashedState.DIRECTIVES);
         List<Integer> acknowledged = new ArrayList<>();
         try (ServerChild server = ServerChild.start(data, path.resolve("log"), null, 0, directives);
                 RespClient client = server.connect()) {
@@ -231,7 +231,7 @@ class DiskFullIT {
             server.kill();
         }
         Soundness.require(data);
-        Aftermath.of(data, false);
+        CrashedState.of(data, false);
     }
 
     private static String value(int i) {

@@ -23,7 +23,7 @@ class HistoriesIT {
     Path path;
 
     private ServerChild start(String name) throws IOException {
-        List<String> directives = new ArrayList<>(Aftermath.DIRECTIVES);
+        List<String> directives = new ArrayList<>(CrashedState.DIRECTIVES);
         directives.addAll(List.of("--repl-ping-replica-period", "3600")); // nothing is written but what the test writes
         return ServerChild.start(path.resolve(name), path.resolve("log"), null, 0, directives);
     }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.peer.RespClient;
-import io.cairn.testing.server.SlowRoad;
+import io.cairn.testing.server.DelayingProxy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -81,7 +81,7 @@ class LargeMoveCrashIT {
     private static Object migrateHalfway(ProcessCluster cluster, String key, Fault fault) throws IOException {
         long others = arrived(cluster);
         AtomicBoolean hasStruck = new AtomicBoolean();
-        try (SlowRoad road = new SlowRoad(cluster.port(TARGET))) {
+        try (DelayingProxy road = new DelayingProxy(cluster.port(TARGET))) {
             road.passesWhile(() -> hasStruck.get() || arrived(cluster) == others);
             CompletableFuture<Object> reply = CompletableFuture.supplyAsync(() -> {
                 try {

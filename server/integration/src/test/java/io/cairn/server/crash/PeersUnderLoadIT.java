@@ -159,7 +159,7 @@ final class PeersUnderLoadIT {
     }
 
     private ServerChild startOurs(String... more) throws IOException {
-        List<String> directives = new ArrayList<>(Aftermath.DIRECTIVES);
+        List<String> directives = new ArrayList<>(CrashedState.DIRECTIVES);
         directives.addAll(List.of(more));
         return ServerChild.start(path.resolve("ours"), path.resolve("log"), null, 0, directives);
     }

@@ -40,7 +40,7 @@ final class PowerLossChild {
     public static void main(String[] args) throws IOException {
         PrintStream out = System.out;
         System.setOut(System.err); // log messages must not mix with the promises
-        new PowerLossChild(Aftermath.open(Path.of(args[0]), Boolean.parseBoolean(args[1])), out).run();
+        new PowerLossChild(CrashedState.open(Path.of(args[0]), Boolean.parseBoolean(args[1])), out).run();
         out.flush();
         Runtime.getRuntime().halt(0);
     }

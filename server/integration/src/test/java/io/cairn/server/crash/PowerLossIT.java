@@ -131,10 +131,10 @@ class PowerLossIT {
         if (state == null) {
             Path directory = path.resolve("recovered");
             PowerLoss.write(tree, directory);
-            try (Engine engine = Aftermath.open(directory, memory)) {
+            try (Engine engine = CrashedState.open(directory, memory)) {
                 state = PowerLossChild.state(engine);
                 for (Path replaced : DataDirectory.unlocked(directory).replaced()) {
-                    try (Engine old = Aftermath.open(replaced, memory)) {
+                    try (Engine old = CrashedState.open(replaced, memory)) {
                         String keys = Contents.of(
                                         old.keyspace().store(), old.keyspace().state())
                                 .values()

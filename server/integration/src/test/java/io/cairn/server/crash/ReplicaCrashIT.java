@@ -139,8 +139,8 @@ class ReplicaCrashIT {
     }
 
     private void requireSameContents(Path replica) throws IOException {
-        try (Engine ofPrimary = Aftermath.open(path.resolve("primary"), false);
-                Engine ofReplica = Aftermath.open(replica, false)) {
+        try (Engine ofPrimary = CrashedState.open(path.resolve("primary"), false);
+                Engine ofReplica = CrashedState.open(replica, false)) {
             Contents wanted = contents(ofPrimary);
             Contents found = contents(ofReplica);
             assertEquals(List.of(), found.faults());
@@ -173,7 +173,7 @@ class ReplicaCrashIT {
     }
 
     private static List<String> directives() {
-        List<String> directives = new ArrayList<>(Aftermath.DIRECTIVES);
+        List<String> directives = new ArrayList<>(CrashedState.DIRECTIVES);
         directives.addAll(List.of("--repl-ping-replica-period", "3600"));
         return directives;
     }

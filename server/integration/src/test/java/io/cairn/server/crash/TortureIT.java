@@ -88,7 +88,7 @@ class TortureIT {
         random = new SplittableRandom(seed);
         primaryData = path.resolve("one");
         replicaData = path.resolve("other");
-        directives = new ArrayList<>(Aftermath.DIRECTIVES);
+        directives = new ArrayList<>(CrashedState.DIRECTIVES);
         directives.addAll(List.of("--engine", engine));
         if (engine.equals("rocksdb") && seed % 2 != 0) {
             directives.addAll(SlowReads.TINY_CACHES);
@@ -267,7 +267,7 @@ class TortureIT {
     private void settle() throws IOException {
         Path copy = path.resolve("copy");
         LiveDirectory.copy(primaryData, copy);
-        try (Engine engine = Aftermath.open(copy, directives.contains("memory"))) {
+        try (Engine engine = CrashedState.open(copy, directives.contains("memory"))) {
             Contents contents =
                     Contents.of(engine.keyspace().store(), engine.keyspace().state());
             assertEquals(List.of(), contents.faults());

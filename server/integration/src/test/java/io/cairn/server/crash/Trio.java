@@ -91,7 +91,7 @@ final class Trio implements AutoCloseable {
         int port = ports.get(index);
         Path directory = path.resolve("node-" + index);
         if (!redis.get(index)) {
-            List<String> directives = new ArrayList<>(Aftermath.DIRECTIVES);
+            List<String> directives = new ArrayList<>(CrashedState.DIRECTIVES);
             directives.addAll(List.of("--port", Integer.toString(port)));
             nodes.put(port, ServerChild.start(directory, log(index), null, 0, directives));
             return;

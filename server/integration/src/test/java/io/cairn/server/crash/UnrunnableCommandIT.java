@@ -23,7 +23,7 @@ class UnrunnableCommandIT {
     Path path;
 
     private ServerChild start(String... directives) throws IOException {
-        List<String> all = new ArrayList<>(Aftermath.DIRECTIVES);
+        List<String> all = new ArrayList<>(CrashedState.DIRECTIVES);
         all.addAll(List.of(directives));
         return ServerChild.start(path.resolve("replica"), path.resolve("log"), null, 0, all);
     }

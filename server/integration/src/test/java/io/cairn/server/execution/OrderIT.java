@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.testing.server.Holder;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
@@ -347,7 +347,7 @@ final class OrderIT {
                 RawClient one = server.connect();
                 RawClient other = server.connect()) {
             // so that many writes are on their way to another thread
-            ReluctantStore.install(server.context(), new Random(1), 10);
+            WouldBlockStore.install(server.context(), new Random(1), 10);
             String writes = RawClient.request("INCR", "contended").repeat(50);
             for (int round = 0; round < 300; round++) {
                 one.send(writes);

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.server.cluster.Topology;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
-import io.cairn.testing.server.Alike;
 import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.ReplyComparison;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -72,7 +72,7 @@ final class HotKeysIT {
                     RawClient theirs = new RawClient(redis.port())) {
                 mine.call("HELLO", protocol);
                 theirs.call("HELLO", protocol);
-                Alike.answer(
+                ReplyComparison.answer(
                         theirs,
                         mine,
                         LINES,

@@ -3,7 +3,7 @@ package io.cairn.server.info;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.server.RawClient;
@@ -112,7 +112,7 @@ final class MonitorIT {
         try (RunningServer server = RunningServer.start();
                 RawClient monitor = server.connect();
                 RawClient wire = server.connect()) {
-            ReluctantStore.install(server.context(), new Random(1), 3);
+            WouldBlockStore.install(server.context(), new Random(1), 3);
             assertEquals("+OK\r\n", monitor.call("MONITOR"));
             StringBuilder expected = new StringBuilder();
             for (int i = 0; i < 200; i++) {

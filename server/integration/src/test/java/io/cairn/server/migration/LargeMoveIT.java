@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.server.differential.Peer;
+import io.cairn.testing.server.DelayingProxy;
 import io.cairn.testing.server.FixedCluster;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
-import io.cairn.testing.server.SlowRoad;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -269,7 +269,7 @@ final class LargeMoveIT {
         FixedCluster cluster = new FixedCluster();
         try (RunningServer one = source(cluster);
                 RunningServer other = target();
-                SlowRoad road = new SlowRoad(other.port());
+                DelayingProxy road = new DelayingProxy(other.port());
                 RawClient wire = one.connect();
                 RawClient there = other.connect()) {
             for (String key : WRITES.keySet()) {
@@ -438,7 +438,7 @@ final class LargeMoveIT {
         FixedCluster cluster = new FixedCluster();
         try (RunningServer one = source(cluster);
                 RunningServer other = target();
-                SlowRoad road = new SlowRoad(other.port());
+                DelayingProxy road = new DelayingProxy(other.port());
                 RawClient wire = one.connect();
                 RawClient there = other.connect()) {
             for (String stream : Consumer.STREAMS) {

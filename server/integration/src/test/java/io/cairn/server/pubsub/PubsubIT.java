@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.server.differential.Peer;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.peer.RespClient;
@@ -200,7 +200,7 @@ final class PubsubIT {
     void ownMessagesFollowTheReplyWithDiskWaits(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory("--notify-keyspace-events", "KEA");
                 RawClient wire = server.connect()) {
-            ReluctantStore.install(server.context(), new Random(seed), 3);
+            WouldBlockStore.install(server.context(), new Random(seed), 3);
             wire.call("HELLO", "3");
             wire.call("SUBSCRIBE", "__keyevent@0__:set");
             StringBuilder all = new StringBuilder();

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.Holder;
 import io.cairn.testing.server.RawClient;
@@ -234,7 +234,7 @@ class WaitIT {
             String id = waiting.call("CLIENT", "ID").strip().substring(1);
             waiting.send(RawClient.request("BLPOP", "list", "0"));
             client.await("clients", "blocked_clients:1");
-            ReluctantStore.install(server.context(), new Random(1), 1);
+            WouldBlockStore.install(server.context(), new Random(1), 1);
             assertEquals("+OK\r\n", client.call("MULTI"));
             assertEquals("+QUEUED\r\n", client.call("CLIENT", "UNBLOCK", id));
             assertEquals("+QUEUED\r\n", client.call("CLIENT", "KILL", "ID", id));

@@ -3,7 +3,7 @@ package io.cairn.server.script;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
@@ -62,7 +62,7 @@ final class ConcurrentScriptsIT {
     @Seeded(runs = 1, longRuns = 20)
     void sumsStayConstantWithDiskWaits(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory()) {
-            ReluctantStore.install(server.context(), new Random(seed), 5);
+            WouldBlockStore.install(server.context(), new Random(seed), 5);
             play(server, new Random(seed));
         }
     }

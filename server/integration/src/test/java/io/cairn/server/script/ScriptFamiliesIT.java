@@ -1,6 +1,6 @@
 package io.cairn.server.script;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Families;
@@ -28,7 +28,7 @@ final class ScriptFamiliesIT {
     @Seeded(runs = 1, longRuns = 20)
     void answerInScriptsWithDiskWaits(long seed) throws IOException {
         try (RunningServer server = RunningServer.inMemory()) {
-            ReluctantStore.install(server.context(), new Random(seed), 4);
+            WouldBlockStore.install(server.context(), new Random(seed), 4);
             compare(server, seed);
         }
     }

@@ -3,7 +3,7 @@ package io.cairn.server.script;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.server.differential.Peer;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
@@ -105,7 +105,7 @@ final class ScriptIT {
     void answerAsARealServerDoesWithDiskWaits() throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
-            ReluctantStore.install(server.context(), new Random(7), 2);
+            WouldBlockStore.install(server.context(), new Random(7), 2);
             for (Map.Entry<String, List<String>> group : calls().entrySet()) {
                 try (RawClient theirs = new RawClient(peer.port());
                         RawClient ours = server.connect()) {

@@ -4,7 +4,7 @@ import static io.cairn.testing.server.Scene.transcript;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.server.differential.Peer;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.server.Logged;
@@ -199,7 +199,7 @@ final class ScriptScenariosIT {
     void matchesARealServerWithDiskWaits(long seed) throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {
-            ReluctantStore.install(server.context(), new Random(seed), 3);
+            WouldBlockStore.install(server.context(), new Random(seed), 3);
             playOn(peer, server);
             try (RawClient wire = server.connect()) {
                 assertFalse(wire.call("INFO", "stats").contains("commands_off_loop:0\r\n"), "nothing was restarted");

@@ -4,7 +4,7 @@ import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.server.differential.RespClient;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.server.RawClient;
@@ -81,7 +81,7 @@ final class SerializabilityIT {
     @Seeded(runs = 1, longRuns = 50)
     void whenCommandsAreRetried(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory("--io-threads", "4")) {
-            ReluctantStore.install(server.context(), new Random(seed), 20);
+            WouldBlockStore.install(server.context(), new Random(seed), 20);
             check(play(server, seed, false));
         }
     }

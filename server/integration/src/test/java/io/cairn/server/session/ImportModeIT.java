@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
-import io.cairn.testing.server.Alike;
 import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.ReplyComparison;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -71,7 +71,7 @@ final class ImportModeIT {
                 RunningServer server = RunningServer.inMemory("--hash-max-listpack-entries", packedFields);
                 RawClient theirs = new RawClient(valkey.port());
                 RawClient ours = server.connect()) {
-            Alike.answer(theirs, ours, LINES);
+            ReplyComparison.answer(theirs, ours, LINES);
         }
     }
 

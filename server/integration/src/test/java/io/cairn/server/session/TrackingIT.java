@@ -4,7 +4,7 @@ import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.types.ReluctantStore;
+import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.server.RawClient;
@@ -416,7 +416,7 @@ final class TrackingIT {
                 RawClient reader = ours.connect();
                 RawClient writer = ours.connect()) {
             if (waitsForTheDisk) {
-                ReluctantStore.install(ours.context(), new Random(1), 3);
+                WouldBlockStore.install(ours.context(), new Random(1), 3);
             }
             reader.call("HELLO", "3");
             reader.call("CLIENT", "TRACKING", "ON");

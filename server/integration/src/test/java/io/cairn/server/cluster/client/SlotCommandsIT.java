@@ -10,8 +10,8 @@ import io.cairn.server.cluster.Topology;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
-import io.cairn.testing.server.Alike;
 import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.ReplyComparison;
 import io.cairn.testing.server.RunningServer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -121,7 +121,7 @@ final class SlotCommandsIT {
                 assertEquals("+OK\r\n", client.call("CLUSTER", "ADDSLOTSRANGE", "0", "16383"));
                 await("the node serves", () -> client.call("CLUSTER", "INFO").contains("cluster_state:ok"));
             }
-            Alike.answer(theirs, mine, lines);
+            ReplyComparison.answer(theirs, mine, lines);
         }
     }
 

@@ -2,8 +2,8 @@ package io.cairn.server.command.connection;
 
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
-import io.cairn.testing.server.Alike;
 import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.ReplyComparison;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ final class ArgumentErrorsIT {
                 RunningServer server = RunningServer.inMemory();
                 RawClient theirs = new RawClient(redis.port());
                 RawClient ours = server.connect()) {
-            Alike.answer(theirs, ours, LINES);
+            ReplyComparison.answer(theirs, ours, LINES);
         }
     }
 }

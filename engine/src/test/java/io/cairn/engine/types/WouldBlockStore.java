@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class ReluctantStore implements RowStore {
+public final class WouldBlockStore implements RowStore {
     private final RowStore store;
     private final Random random;
     private final int oneIn;
     private final AtomicInteger openCursors = new AtomicInteger();
 
     /** Refuses one read or movement in {@code oneIn}. */
-    public ReluctantStore(RowStore store, Random random, int oneIn) {
+    public WouldBlockStore(RowStore store, Random random, int oneIn) {
         this.store = store;
         this.random = random;
         this.oneIn = oneIn;
@@ -41,7 +41,7 @@ public final class ReluctantStore implements RowStore {
         context.exclusively(() -> {
             Keyspace current = context.keyspace();
             context.keyspace(
-                    new Keyspace(new ReluctantStore(current.store(), random, oneIn), current.wal(), current.state()));
+                    new Keyspace(new WouldBlockStore(current.store(), random, oneIn), current.wal(), current.state()));
         });
     }
 

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /** Sends the same commands to two servers and checks that their replies are identical. */
-public final class Alike {
-    private Alike() {}
+public final class ReplyComparison {
+    private ReplyComparison() {}
 
     /** As {@link #answer(RawClient, RawClient, String, UnaryOperator)}, with nothing that may differ. */
     public static void answer(RawClient theirs, RawClient mine, String lines) throws IOException {

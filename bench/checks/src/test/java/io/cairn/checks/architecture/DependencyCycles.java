@@ -16,8 +16,8 @@ import java.util.TreeSet;
  * Finds dependency cycles within packages: sets of classes in which each depends on all others, directly or
  * transitively. A nested class counts as its enclosing class.
  */
-final class Circles {
-    private Circles() {}
+final class DependencyCycles {
+    private DependencyCycles() {}
 
     /** All circles, each as its package and the simple names of its classes in order. */
     static List<Circle> of(JavaClasses classes) {
@@ -41,7 +41,9 @@ final class Circles {
             if (circle.size() > 1 && seen.addAll(circle)) {
                 circles.add(new Circle(
                         packageOf(type),
-                        new TreeSet<>(circle.stream().map(Circles::simpleName).toList())));
+                        new TreeSet<>(circle.stream()
+                                .map(DependencyCycles::simpleName)
+                                .toList())));
             }
         }
         return circles;

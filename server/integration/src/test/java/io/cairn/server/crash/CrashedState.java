@@ -43,10 +43,10 @@ import java.util.Map;
  * @param identity replication ids
  * @param offset replication offset
  */
-record Aftermath(Map<String, String> values, LogIdentity identity, long offset) {
+record CrashedState(Map<String, String> values, LogIdentity identity, long offset) {
     private static final Limits LIMITS = new Limits(16, 32, 8, 16, 32, 8);
 
-    /** The directives with which a server keeps what this looks at: all log, small collections, small files. */
+    /** Directives that make a server retain its whole WAL, and use small collections and small files. */
     static final List<String> DIRECTIVES = List.of(
             "--wal-retention-bytes",
             "0",
@@ -90,8 +90,8 @@ record Aftermath(Map<String, String> values, LogIdentity identity, long offset) 
         return Engine.open(options, executor(), SnapshotSource.NONE);
     }
 
-    /** Recovers the directory, which is another one's copy or no longer needed, and looks at all of it. */
-    static Aftermath of(Path directory, boolean memory) throws IOException {
+    /** Recovers and checks the directory, which must be a copy or no longer needed. */
+    static CrashedState of(Path directory, boolean memory) throws IOException {
         try (Engine engine = open(directory, memory)) {
             engine.context().limits(LIMITS);
             Contents live = recovered(engine);
@@ -100,7 +100,7 @@ record Aftermath(Map<String, String> values, LogIdentity identity, long offset) 
             assertEquals(List.of(), replayed.faults(), "faults of the replayed log");
             assertEquals(replayed.values(), live.values(), "store and replayed log");
             assertEquals(replayed.digest(), live.digest(), "store and replayed log");
-            return new Aftermath(live.values(), engine.identity(), engine.offset());
+            return new CrashedState(live.values(), engine.identity(), engine.offset());
         }
     }
 

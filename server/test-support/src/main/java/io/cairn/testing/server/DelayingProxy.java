@@ -15,7 +15,7 @@ import java.net.Socket;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class SlowRoad implements AutoCloseable {
+public final class DelayingProxy implements AutoCloseable {
     private static final int MILLIS = 5;
 
     private final ServerSocket listener = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
@@ -23,7 +23,7 @@ public final class SlowRoad implements AutoCloseable {
     private volatile Await.Condition passes = () -> true;
 
     /** A road to that port. */
-    public SlowRoad(int port) throws IOException {
+    public DelayingProxy(int port) throws IOException {
         this.port = port;
         MeteredProxy.start(this::accept);
     }
