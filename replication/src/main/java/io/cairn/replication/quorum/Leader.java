@@ -108,6 +108,9 @@ public final class Leader {
     /** How long an override waits for a node that is known to be running, but is not connected. */
     private static final long DONOR_MILLIS = 5000;
 
+    /** How long an election waits before a warning. Every promotion waits for a moment. */
+    private static final long WARNING_MILLIS = 5000;
+
     private final Voter voter;
     private final Host host;
     private final Followers followers = new Followers();
@@ -128,6 +131,7 @@ public final class Leader {
     private @Nullable HandshakeReports contacts; // while this node is a candidate
     private @Nullable Membership membership; // while leading with N > 0
     private Set<String> missing = Set.of();
+    private long warningDueMillis = Long.MAX_VALUE;
     private Epoch outbidBy = Epoch.NONE;
     private long outbidMillis;
     private long unconfirmedStart = -1; // the offset at which this node resumed its epoch, until the first commit
@@ -475,6 +479,7 @@ public final class Leader {
         hasCompleteWal = false;
         isForced = false;
         missing = Set.of();
+        warningDueMillis = Long.MAX_VALUE;
         outbidBy = Epoch.NONE;
         unconfirmedStart = -1;
         outbidders.clear();
@@ -558,6 +563,11 @@ public final class Leader {
         } else {
             Set<String> awaited = hasCompleteWal && newest != null ? absent(newest, Set.of()) : election.missing();
             if (!awaited.equals(missing)) {
+                LOG.info("waiting for members before accepting writes epoch={} missing={}", epoch, awaited);
+                warningDueMillis = Math.min(warningDueMillis, host.millis() + WARNING_MILLIS);
+            }
+            if (host.millis() >= warningDueMillis) {
+                warningDueMillis = Long.MAX_VALUE;
                 LOG.warn(
                         "this primary accepts no writes until it hears from more members; if they are gone for good, run"
                                 + " QUORUM FORCE epoch={} missing={}",

@@ -4,10 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Tests single rules of primary a, whose WAL ends at offset 100. */
 class LeaderTest {
@@ -374,6 +379,30 @@ class LeaderTest {
         leader.require(1);
         assertEquals(100, node.committed);
         assertTrue(node.isAvailable);
+    }
+
+    @Test
+    void advisesAnOverrideOnlyAfterWaitingForMembers() {
+        Logger logger = (Logger) LoggerFactory.getLogger(Leader.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        LongSupplier warnings = () -> log.list.stream()
+                .filter(event -> event.getMessage().contains("QUORUM FORCE"))
+                .count();
+        log.start();
+        logger.addAppender(log);
+        try {
+            start(1, "g 1:b 1:b/1/1:a,b,c - 0 -");
+            node.millis += 4999;
+            leader.tick();
+            assertEquals(0, warnings.getAsLong());
+            for (int i = 0; i < 2; i++) {
+                node.millis += 5000;
+                leader.tick();
+                assertEquals(1, warnings.getAsLong());
+            }
+        } finally {
+            logger.detachAppender(log);
+        }
     }
 
     @Test
