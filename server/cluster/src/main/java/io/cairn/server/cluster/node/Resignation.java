@@ -68,6 +68,7 @@ final class Resignation {
         } else if (candidates.stream().noneMatch(manualFailover::isSuccessor)
                 && members.replicated.targets().isEmpty()) { // A slot handover must end first.
             candidates.stream()
+                    .filter(member -> member.primary() == members.myself()) // Just after a failover, none may be yet.
                     .max(Comparator.comparing(Resignation::offersPromotion).thenComparingLong(member -> member.offset))
                     .ifPresent(manualFailover::offer);
         }
@@ -75,7 +76,7 @@ final class Resignation {
 
     private boolean isCandidate(Member member) {
         Link link = member.link;
-        return member.primary() == members.myself()
+        return member != members.myself()
                 && !member.isFailing()
                 && shard.recent(member) != null // The node timeout can be longer than the handover.
                 && !member.is(NodeFlag.NO_FAILOVER)

@@ -194,12 +194,14 @@ class MemberElectionSimulationTest {
     @Seeded(runs = 3)
     void primariesResignOneAfterAnother(long seed) {
         create(seed, 1, 2, 1);
-        for (int round = 0; round < 3; round++) { // Primaries would refuse a second vote for two node timeouts.
+        // Primaries would refuse a second vote for two node timeouts. After a short pause, a new primary has not yet
+        // heard that the others follow it.
+        for (int pauseMillis : List.of(1_500, 500, 100, 0, 1_500)) {
             CompletableFuture<Boolean> replaced =
                     cluster.owners().get(0).machine().resign();
             cluster.await("the handover ends", replaced::isDone);
             assertTrue(replaced.join());
-            cluster.run(1_500);
+            cluster.run(pauseMillis);
         }
         cluster.recover();
     }
