@@ -3,6 +3,7 @@ package io.cairn.bench.soak;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.report.ResultTable;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -10,10 +11,12 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -57,7 +60,7 @@ final class Resources {
                 .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
                 .sum();
         return add(owner, Kind.MEMORY, residentKilobytes >> 10)
-                + add(owner, Kind.DESCRIPTORS, entries(process.resolve("fd")))
+                + add(owner, Kind.DESCRIPTORS, descriptors(process))
                 + add(owner, Kind.THREADS, entries(process.resolve("task")));
     }
 
@@ -116,6 +119,26 @@ final class Resources {
                 .sorted()
                 .toList();
         return sorted.get(sorted.size() / 2);
+    }
+
+    /**
+     * Counts the descriptors, except for one per existing SST file. RocksDB keeps a bounded number of
+     * those open, depending on the node's role, and their hundreds would hide a leak.
+     */
+    static long descriptors(Path process) throws IOException {
+        Set<String> sstFiles = new HashSet<>();
+        long count = 0;
+        try (DirectoryStream<Path> links = Files.newDirectoryStream(process.resolve("fd"))) {
+            for (Path link : links) {
+                try {
+                    String target = Files.readSymbolicLink(link).toString(); // may end with " (deleted)"
+                    count += target.endsWith(".sst") && sstFiles.add(target) ? 0 : 1;
+                } catch (NoSuchFileException e) {
+                    // The server has just closed it.
+                }
+            }
+        }
+        return count;
     }
 
     private static long entries(Path directory) throws IOException {

@@ -41,6 +41,18 @@ class ResourcesTest {
         assertEquals("  files 2  disk MiB 1", new Resources().sampleDirectory("a", directory));
     }
 
+    @Test
+    void countsTheDescriptorOfAnSstFileOnlyIfItIsADuplicateOrTheFileIsDeleted(@TempDir Path process)
+            throws IOException {
+        Path links = Files.createDirectory(process.resolve("fd"));
+        List<String> targets =
+                List.of("socket:[7]", "/data/1.sst", "/data/2.sst", "/data/2.sst", "/data/3.sst (deleted)");
+        for (int i = 0; i < targets.size(); i++) {
+            Files.createSymbolicLink(links.resolve(Integer.toString(i)), Path.of(targets.get(i)));
+        }
+        assertEquals(3, Resources.descriptors(process));
+    }
+
     private static List<String> failures(Kind kind, long... values) {
         Resources resources = new Resources();
         for (long value : values) {
