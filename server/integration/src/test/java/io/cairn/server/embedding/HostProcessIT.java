@@ -49,6 +49,7 @@ class HostProcessIT {
                 "-XX:+UseSerialGC",
                 "-XX:MarkSweepAlwaysCompactCount=1", // otherwise a full collection leaves some garbage in place
                 "-XX:TieredStopAtLevel=1",
+                "-XX:TrimNativeHeapInterval=200", // otherwise freed memory within malloc's arena stays resident
                 "--add-opens=java.base/java.lang=ALL-UNNAMED",
                 "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
                 "-Djava.io.tmpdir=" + directory,
