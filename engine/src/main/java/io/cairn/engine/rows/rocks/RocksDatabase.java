@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -129,7 +130,7 @@ public final class RocksDatabase {
         RocksDatabase database = new RocksDatabase(readOnly ? "checkpoint" : "row store", db, tuning, handles);
         try {
             requireIds(directory, handles);
-            requireFiles(directory, db);
+            requireFiles(directory, database::files);
         } catch (StorageException e) {
             database.close();
             throw e;
@@ -166,18 +167,16 @@ public final class RocksDatabase {
         }
     }
 
-    /** Checks that all SST and blob files exist. RocksDB itself may notice a missing one only when it reads from it. */
-    private static void requireFiles(Path directory, RocksDB db) {
-        try {
-            for (String file : db.getLiveFiles(false).files) {
-                String name = file.substring(file.lastIndexOf('/') + 1);
-                if ((name.endsWith(".sst") || name.endsWith(".blob")) && !Files.exists(directory.resolve(name))) {
-                    throw new CorruptStoreException(
-                            "row store " + directory + " is missing the file " + name + CorruptStoreException.ADVICE);
-                }
+    /**
+     * Checks that all SST and blob files exist. RocksDB itself may notice a missing one only when it reads from it. A
+     * compaction can delete a file after it has been listed, but that file is then no longer live.
+     */
+    static void requireFiles(Path directory, Supplier<List<String>> liveFiles) {
+        for (String name : liveFiles.get()) {
+            if (!Files.exists(directory.resolve(name)) && liveFiles.get().contains(name)) {
+                throw new CorruptStoreException(
+                        "row store " + directory + " is missing the file " + name + CorruptStoreException.ADVICE);
             }
-        } catch (RocksDBException e) {
-            throw RocksFailures.of("list the files of " + directory, e);
         }
     }
 
