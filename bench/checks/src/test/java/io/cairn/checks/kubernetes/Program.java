@@ -1,5 +1,6 @@
 package io.cairn.checks.kubernetes;
 
+import io.cairn.testing.Processes;
 import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -29,7 +30,7 @@ record Program(Process process, Path log) {
 
     void kill() {
         List<ProcessHandle> children = process.descendants().toList();
-        process.destroyForcibly().onExit().join();
+        Processes.kill(process);
         children.forEach(ProcessHandle::destroyForcibly);
     }
 

@@ -3,6 +3,7 @@ package io.cairn.checks.launch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.Processes;
 import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -48,7 +49,7 @@ final class Shell implements AutoCloseable {
 
         void kill() {
             List<ProcessHandle> children = process.descendants().toList();
-            process.destroyForcibly().onExit().join();
+            Processes.kill(process);
             children.forEach(ProcessHandle::destroyForcibly);
         }
     }

@@ -1,6 +1,7 @@
 package io.cairn.server.crash;
 
 import io.cairn.engine.keyspace.state.Step;
+import io.cairn.testing.Processes;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.JavaCommand;
@@ -148,7 +149,6 @@ final class ServerChild implements AutoCloseable {
 
     @Override
     public void close() {
-        process.destroyForcibly();
-        process.onExit().join(); // until then it may write to its folder, which the test deletes
+        Processes.kill(process);
     }
 }

@@ -2,6 +2,7 @@ package io.cairn.server.crash;
 
 import static io.cairn.testing.peer.Await.await;
 
+import io.cairn.testing.Processes;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -261,9 +261,6 @@ final class Trio implements AutoCloseable {
     @Override
     public void close() {
         nodes.values().forEach(ServerChild::close);
-        others.values().forEach(Process::destroyForcibly);
-        for (@Nullable Process process : others.values()) {
-            process.onExit().join();
-        }
+        others.values().forEach(Processes::kill);
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.server.monitoring;
 
+import io.cairn.testing.Processes;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerProgram;
 import java.io.File;
@@ -66,6 +67,6 @@ final class Watcher implements AutoCloseable {
 
     @Override
     public void close() {
-        process.destroyForcibly().onExit().join();
+        Processes.kill(process);
     }
 }

@@ -1,6 +1,7 @@
 package io.cairn.server.partition;
 
 import io.cairn.server.peers.PeerConnection;
+import io.cairn.testing.Processes;
 import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -47,7 +48,7 @@ final class Host {
 
     void kill() {
         if (process != null) {
-            process.destroyForcibly().onExit().join();
+            Processes.kill(process);
             process = null;
         }
     }

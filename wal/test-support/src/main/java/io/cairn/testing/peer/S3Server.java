@@ -1,5 +1,6 @@
 package io.cairn.testing.peer;
 
+import io.cairn.testing.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -119,7 +120,7 @@ public final class S3Server implements AutoCloseable {
 
     /** Kills the server. Later requests to it are refused. */
     public void stop() {
-        process.destroyForcibly().onExit().join();
+        Processes.kill(process);
     }
 
     @Override

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.Main;
 import io.cairn.server.cluster.service.LibraryWriter.Observation;
+import io.cairn.testing.Processes;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
@@ -95,7 +96,7 @@ class ShardFailoverIT {
     @AfterEach
     void stop() {
         writers.forEach(LibraryWriter::close);
-        nodes.forEach(node -> node.process.destroyForcibly().onExit().join());
+        nodes.forEach(node -> Processes.kill(node.process));
     }
 
     @Test
@@ -111,7 +112,7 @@ class ShardFailoverIT {
         for (int round = 0; round < FAILOVERS; round++) {
             terminatePrimary();
             Node primary = awaitSteadyState();
-            primary.process.destroyForcibly().onExit().join();
+            Processes.kill(primary.process);
             observe("SIGKILL");
             primary.start();
         }
