@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.dataset.Dump;
 import io.cairn.testing.dataset.RandomDump;
 import java.io.ByteArrayOutputStream;
@@ -40,7 +41,7 @@ class RdbToolTest {
         Dump dump = RandomDump.of(1, 50);
         save("a.rdb", dump, true);
         assertEquals(0, run("diff", path("a.rdb"), path("a.rdb")));
-        dump.string(99, Dump.bytes("new"), -1, Dump.bytes("x"));
+        dump.string(99, Latin1.bytes("new"), -1, Latin1.bytes("x"));
         save("b.rdb", dump, true);
         assertEquals(1, run("diff", path("a.rdb"), path("b.rdb")));
         assertEquals("db=99 key=new only on the right\n", out.toString(StandardCharsets.UTF_8));

@@ -1,5 +1,6 @@
 package io.cairn.engine.recovery;
 
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -28,6 +29,7 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.set.SetEdit;
 import io.cairn.engine.types.set.Sets;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.time.Clock;
@@ -92,17 +94,13 @@ class SlotsTest {
         return engine;
     }
 
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
-    }
-
     private static String text(byte[] bytes) {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 
     private void run(int db, String... words) {
         batch.begin(1_000_000);
-        byte[][] args = Arrays.stream(words).map(SlotsTest::bytes).toArray(byte[][]::new);
+        byte[][] args = Arrays.stream(words).map(Latin1::bytes).toArray(byte[][]::new);
         assertTrue(batch.tryLock(db, args[1]));
         batch.beginUnit(true);
         COMMANDS.execute(batch, db, args);

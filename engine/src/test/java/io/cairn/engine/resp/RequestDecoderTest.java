@@ -1,5 +1,6 @@
 package io.cairn.engine.resp;
 
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -19,10 +20,6 @@ import org.junit.jupiter.api.Test;
 class RequestDecoderTest {
     private final RequestDecoder decoder = RequestDecoder.ofClient();
     private byte[] rest = new byte[0];
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.ISO_8859_1);
-    }
 
     /** Feeds bytes as a connection does: what the decoder leaves stands in front of the next window. */
     private List<byte[][]> feed(byte[] data, int from, int to) {

@@ -1,9 +1,9 @@
 package io.cairn.engine.rows;
 
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 class BatchRowsTest {
@@ -20,9 +20,5 @@ class BatchRowsTest {
         // What is logged must be followed by its applied state.
         batch.put(Family.SYSTEM, bytes("applied"), new byte[60_000]);
         assertEquals(2, batch.size());
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows;
 
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -593,10 +594,6 @@ public abstract class RowStoreContract {
 
     public static byte[] row(long version) {
         return ByteBuffer.allocate(8).putLong(version).array();
-    }
-
-    public static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
     }
 
     public static @Nullable String text(byte @Nullable [] bytes) {

@@ -1,6 +1,6 @@
 package io.cairn.engine.types;
 
-import static io.cairn.engine.types.Workbench.bytes;
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

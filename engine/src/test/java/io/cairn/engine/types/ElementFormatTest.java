@@ -2,7 +2,7 @@ package io.cairn.engine.types;
 
 import static io.cairn.engine.types.FormatPage.assertDocumented;
 import static io.cairn.engine.types.FormatPage.assertDocumentedRows;
-import static io.cairn.engine.types.Workbench.bytes;
+import static io.cairn.testing.Latin1.bytes;
 
 import io.cairn.engine.entry.FunctionLibrary;
 import io.cairn.engine.keyspace.Limits;

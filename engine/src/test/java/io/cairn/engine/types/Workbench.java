@@ -43,7 +43,7 @@ public final class Workbench implements AutoCloseable {
      * @param random decides whether it is, and when
      * @param oneIn one read in so many is refused
      */
-    public static Workbench reluctant(RowStore store, Limits limits, Random random, int oneIn) {
+    public static Workbench withWouldBlock(RowStore store, Limits limits, Random random, int oneIn) {
         return random.nextBoolean()
                 ? new Workbench(store, limits, true)
                 : new Workbench(new WouldBlockStore(store, random, oneIn), limits, false);
@@ -106,10 +106,6 @@ public final class Workbench implements AutoCloseable {
         batch.begin(NOW);
     }
 
-    public static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
-    }
-
     /** A name about as long as fits into the key of a row, or longer; many of them differ in their last bytes alone. */
     public static String longName(Random random, int kinds) {
         String head = (random.nextBoolean() ? "a" : "b").repeat(LongMemberKey.HEAD_BYTES);
@@ -128,8 +124,8 @@ public final class Workbench implements AutoCloseable {
     @Override
     public void close() {
         batch.abandon();
-        if (store instanceof WouldBlockStore reluctant && reluctant.openCursors() != 0) {
-            throw new AssertionError(reluctant.openCursors() + " cursors were left open");
+        if (store instanceof WouldBlockStore wouldBlock && wouldBlock.openCursors() != 0) {
+            throw new AssertionError(wouldBlock.openCursors() + " cursors were left open");
         }
         context.keyspace().close();
     }

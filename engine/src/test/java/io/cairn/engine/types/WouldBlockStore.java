@@ -50,7 +50,7 @@ public final class WouldBlockStore implements RowStore {
         return openCursors.get();
     }
 
-    private void balk(ReadOptions mode) {
+    private void maybeThrowWouldBlock(ReadOptions mode) {
         if (!mode.mayWait() && random.nextInt(oneIn) == 0) {
             throw WouldBlockException.INSTANCE;
         }
@@ -58,13 +58,13 @@ public final class WouldBlockStore implements RowStore {
 
     @Override
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
-        balk(mode);
+        maybeThrowWouldBlock(mode);
         return store.get(family, key, ReadOptions.DISK);
     }
 
     @Override
     public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
-        balk(mode);
+        maybeThrowWouldBlock(mode);
         return store.meta(hash, namespace, key, ReadOptions.DISK);
     }
 
@@ -75,25 +75,25 @@ public final class WouldBlockStore implements RowStore {
         return new RowCursor() {
             @Override
             public void seek(byte[] key) {
-                balk(mode);
+                maybeThrowWouldBlock(mode);
                 cursor.seek(key);
             }
 
             @Override
             public void seekToFirst() {
-                balk(mode);
+                maybeThrowWouldBlock(mode);
                 cursor.seekToFirst();
             }
 
             @Override
             public void seekToLast() {
-                balk(mode);
+                maybeThrowWouldBlock(mode);
                 cursor.seekToLast();
             }
 
             @Override
             public void seekForPrev(byte[] key) {
-                balk(mode);
+                maybeThrowWouldBlock(mode);
                 cursor.seekForPrev(key);
             }
 
@@ -104,13 +104,13 @@ public final class WouldBlockStore implements RowStore {
 
             @Override
             public void next() {
-                balk(mode);
+                maybeThrowWouldBlock(mode);
                 cursor.next();
             }
 
             @Override
             public void prev() {
-                balk(mode);
+                maybeThrowWouldBlock(mode);
                 cursor.prev();
             }
 
@@ -134,7 +134,7 @@ public final class WouldBlockStore implements RowStore {
 
     @Override
     public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator generator) {
-        balk(mode);
+        maybeThrowWouldBlock(mode);
         return store.randomKey(namespace, count, ReadOptions.DISK, generator);
     }
 

@@ -30,6 +30,7 @@ import io.cairn.replication.quorum.VoterState;
 import io.cairn.snapshot.chunk.Chunk;
 import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.snapshot.chunk.ChunkSource;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.dataset.Dump;
 import io.cairn.wal.Region;
@@ -102,11 +103,11 @@ class ChunkDownloadTest {
                 Engine.open(EngineOptions.defaults(source).inMemory(true), new SimpleCommands(), SnapshotSource.NONE)) {
             primary.load(sink -> {
                 for (int key = 0; key < KEYS; key++) {
-                    sink.begin(key % 2, Dump.bytes("key" + key), 4_000_000_000_000L + key, ValueType.HASH, 20);
+                    sink.begin(key % 2, Latin1.bytes("key" + key), 4_000_000_000_000L + key, ValueType.HASH, 20);
                     for (int field = 0; field < 20; field++) {
                         sink.pair(
-                                Dump.bytes("field" + field),
-                                Dump.bytes(String.format(Locale.ROOT, "%500d", random.nextLong())));
+                                Latin1.bytes("field" + field),
+                                Latin1.bytes(String.format(Locale.ROOT, "%500d", random.nextLong())));
                     }
                     sink.end();
                 }
@@ -211,7 +212,7 @@ class ChunkDownloadTest {
 
     private String answer(String text) {
         sent.setLength(0);
-        receive(ByteBuffer.wrap(Dump.bytes(text)));
+        receive(ByteBuffer.wrap(Latin1.bytes(text)));
         return sent.toString();
     }
 

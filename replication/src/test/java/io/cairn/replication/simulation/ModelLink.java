@@ -108,13 +108,13 @@ final class ModelLink {
         int common = replica.commonPrefix(history);
         Voter.Relation relation = common == replica.wal.size() ? Voter.Relation.PREFIX : Voter.Relation.DIVERGED;
         Report before = replica.voter.report();
-        if (replica.voter.meet(address, reply, primary.isStranger ? Voter.Relation.UNKNOWN : relation)
+        if (replica.voter.meet(address, reply, primary.isForeign ? Voter.Relation.UNKNOWN : relation)
                 != Voter.Decision.FOLLOW) {
             close();
             return;
         }
-        if (primary.isStranger && before.isMember()) {
-            throw new ModelGroup.LostWrite("member " + replica.port + " follows a stranger" + group);
+        if (primary.isForeign && before.isMember()) {
+            throw new ModelGroup.LostWrite("member " + replica.port + " follows a foreign primary" + group);
         }
         if (!replica.wal.isEmpty() && world.random().nextInt(20) == 0 && group.mayDamage()) {
             replica.voter.forgetProgress(); // a full resync from an old snapshot

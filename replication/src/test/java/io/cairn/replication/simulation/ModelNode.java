@@ -29,7 +29,7 @@ final class ModelNode implements LocalNode, Leader.Host {
     ModelNode source; // null on a primary
     boolean isUp;
     boolean isAvailable;
-    boolean isStranger; // it has nothing to do with the group
+    boolean isForeign; // it does not belong to the group
     Eligibility eligibility = Eligibility.ELIGIBLE;
 
     private final ModelGroup group;
@@ -237,7 +237,7 @@ final class ModelNode implements LocalNode, Leader.Host {
 
     @Override
     public void required(int acks) {
-        if (acks == 0 && leader.phase() != Leader.Phase.STOPPED && !isStranger) {
+        if (acks == 0 && leader.phase() != Leader.Phase.STOPPED && !isForeign) {
             if (leader.phase() != Leader.Phase.LEADING
                     || commonPrefix(group.committed)
                             < group.committedIn(voter.report().adopted())) {

@@ -150,7 +150,7 @@ class QuorumSimulationTest {
             }
             case 11 -> node.disconnectReplicas("a connection was lost");
             case 12 -> backups.put(node, node.copy());
-            case 13 -> pointAtStranger(node);
+            case 13 -> pointAtForeignPrimary(node);
             default -> {
                 ModelNode primary = heal();
                 run(1500);
@@ -162,19 +162,19 @@ class QuorumSimulationTest {
     }
 
     /** Points a member at a primary with other data, as an outdated configuration file or a mistake does. */
-    private void pointAtStranger(ModelNode node) throws InterruptedException {
+    private void pointAtForeignPrimary(ModelNode node) throws InterruptedException {
         ModelNode source = node.source;
         if (source == null || !node.voter.report().isMember()) {
             return;
         }
-        ModelNode stranger = new ModelNode(group, world, nextPort++);
-        stranger.isStranger = true;
-        stranger.wal.add(nextEntry++);
-        stranger.start(random.nextInt(2));
-        node.follow(stranger);
+        ModelNode foreign = new ModelNode(group, world, nextPort++);
+        foreign.isForeign = true;
+        foreign.wal.add(nextEntry++);
+        foreign.start(random.nextInt(2));
+        node.follow(foreign);
         run(500);
         node.follow(source);
-        stranger.crash();
+        foreign.crash();
     }
 
     /** Starts another replica from a block-level copy of a running node. */

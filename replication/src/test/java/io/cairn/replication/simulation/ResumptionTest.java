@@ -34,7 +34,7 @@ class ResumptionTest {
         replica = new SimulatedNode(world, REPLICA, directory.resolve("replica"), false);
         replica.follow(PRIMARY);
         write();
-        awaitInStep();
+        awaitInSync();
     }
 
     @AfterEach
@@ -56,11 +56,11 @@ class ResumptionTest {
         }
     }
 
-    private void awaitInStep() throws IOException, InterruptedException {
-        awaitInStep(primary, replica);
+    private void awaitInSync() throws IOException, InterruptedException {
+        awaitInSync(primary, replica);
     }
 
-    private void awaitInStep(SimulatedNode followed, SimulatedNode follower) throws IOException, InterruptedException {
+    private void awaitInSync(SimulatedNode followed, SimulatedNode follower) throws IOException, InterruptedException {
         for (int i = 0; i < 10_000 && !follower.isCaughtUpWith(followed); i++) {
             world.run(10);
         }
@@ -82,7 +82,7 @@ class ResumptionTest {
 
     private void requirePartial() throws IOException, InterruptedException {
         long before = primary.fullSynchronizations();
-        awaitInStep();
+        awaitInSync();
         assertEquals(before, primary.fullSynchronizations(), "times that everything was sent");
     }
 
@@ -133,7 +133,7 @@ class ResumptionTest {
         SimulatedNode successor = replica;
         for (int i = 0; i < 4; i++) {
             write(old);
-            awaitInStep(old, successor);
+            awaitInSync(old, successor);
             world.run(500);
             world.cutAllOf(successor);
             write(old);
@@ -149,7 +149,7 @@ class ResumptionTest {
             }
             long before = successor.fullSynchronizations();
             old.follow(successor.port());
-            awaitInStep(successor, old);
+            awaitInSync(successor, old);
             assertEquals(before, successor.fullSynchronizations(), "times that everything was sent");
             SimulatedNode next = successor;
             successor = old;
@@ -164,19 +164,19 @@ class ResumptionTest {
         SimulatedNode other = new SimulatedNode(world, REPLICA + 1, directory.resolve("other"), false);
         try {
             other.follow(PRIMARY);
-            awaitInStep(primary, other);
+            awaitInSync(primary, other);
             replica.stop();
             restartPrimary(2);
-            awaitInStep(primary, other);
+            awaitInSync(primary, other);
             other.stop();
             restartPrimary(2);
             replica.start();
-            awaitInStep();
+            awaitInSync();
             primary.stop();
             replica.promote();
             other.start();
             other.follow(REPLICA);
-            awaitInStep(replica, other);
+            awaitInSync(replica, other);
             assertEquals(0, replica.fullSynchronizations());
         } finally {
             if (other.isUp()) {

@@ -30,7 +30,7 @@ class ClockStepIT {
                 RespClient toPrimary = new RespClient(primary.port());
                 RespClient toReplica = new RespClient(replica.port())) {
             toPrimary.succeed("SET", "key", "before");
-            Await.awaitInStep(toPrimary, toReplica);
+            Await.awaitInSync(toPrimary, toReplica);
             assertEquals(1L, toPrimary.succeed("CLIENT", "KILL", "TYPE", "replica"));
             Await.awaitInfo(toReplica, "master_link_status:down");
 
@@ -76,7 +76,7 @@ class ClockStepIT {
                 RespClient idle = new RespClient(primary.port());
                 RespClient toReplica = new RespClient(replica.port())) {
             idle.succeed("SET", "session", "value", "EX", 3600);
-            Await.awaitInStep(client, toReplica);
+            Await.awaitInSync(client, toReplica);
             long connections = info(client, "total_connections_received");
             Object lastSave = client.succeed("LASTSAVE");
 

@@ -21,6 +21,7 @@ import io.cairn.snapshot.rdb.RdbOutput;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
 import io.cairn.snapshot.rdb.RdbWriter;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.dataset.Dump;
 import io.cairn.testing.dataset.RandomDump;
@@ -85,14 +86,14 @@ class ChunkTest {
     /** Adds a value of each type that spans several chunks, and function libraries that do. */
     private static void addLargeValues(EntrySink sink, Random random) throws IOException {
         Supplier<byte[]> text =
-                () -> Dump.bytes(Long.toString(random.nextLong()).repeat(50));
+                () -> Latin1.bytes(Long.toString(random.nextLong()).repeat(50));
         int count = 900;
         byte[] value = new byte[900_000];
         random.nextBytes(value);
-        sink.library(Dump.bytes("#!lua name=large\n--" + "x".repeat(500_000)));
-        sink.string(4, Dump.bytes(""), -1, value);
+        sink.library(Latin1.bytes("#!lua name=large\n--" + "x".repeat(500_000)));
+        sink.string(4, Latin1.bytes(""), -1, value);
         for (ValueType type : List.of(ValueType.LIST, ValueType.SET, ValueType.ZSET)) {
-            sink.begin(4, Dump.bytes(type.name()), -1, type, count);
+            sink.begin(4, Latin1.bytes(type.name()), -1, type, count);
             for (int i = 0; i < count; i++) {
                 if (type == ValueType.ZSET) {
                     sink.scored(text.get(), i);
@@ -102,14 +103,14 @@ class ChunkTest {
             }
             sink.end();
         }
-        sink.beginTimedHash(5, Dump.bytes("hash"), -1, count, 0);
+        sink.beginTimedHash(5, Latin1.bytes("hash"), -1, count, 0);
         for (int i = 0; i < count; i++) {
-            sink.timedPair(Dump.bytes("field" + i), text.get(), 4_000_000_000_000L + i);
+            sink.timedPair(Latin1.bytes("field" + i), text.get(), 4_000_000_000_000L + i);
         }
         sink.end();
-        sink.begin(5, Dump.bytes("stream"), -1, ValueType.STREAM, count);
+        sink.begin(5, Latin1.bytes("stream"), -1, ValueType.STREAM, count);
         for (int i = 1; i <= count; i++) {
-            sink.part(new StreamPart.Entry(new StreamId(i, 0), new byte[][] {Dump.bytes("field"), text.get()}));
+            sink.part(new StreamPart.Entry(new StreamId(i, 0), new byte[][] {Latin1.bytes("field"), text.get()}));
         }
         sink.part(new StreamPart.State(count, new StreamId(count, 0), new StreamId(1, 0), StreamId.ZERO, count, 0));
         sink.end();
@@ -157,7 +158,7 @@ class ChunkTest {
 
     @Test
     void rejectsAPositionThatIsNotInTheCheckpoint() throws IOException {
-        try (Engine engine = engineWith(sink -> sink.string(0, Dump.bytes("k"), -1, new byte[100]), true);
+        try (Engine engine = engineWith(sink -> sink.string(0, Latin1.bytes("k"), -1, new byte[100]), true);
                 Checkpoint checkpoint = engine.checkpoint()) {
             for (String position : List.of("0:1000:0:6b", "0:5:0:6a", "9:5:0:6b", "-1:5:0:")) {
                 IOException refusal =
@@ -196,11 +197,11 @@ class ChunkTest {
     void rejectsKeysOutsideItsPositionsOrOutOfOrder() {
         ChunkPosition start = ChunkPosition.parse("1:0:0:6b");
         ChunkDecoder decoder = new ChunkDecoder(start, ChunkPosition.parse("1:0:0:6c"), false, () -> null);
-        assertThrows(IllegalArgumentException.class, () -> decoder.checkOrder(Dump.bytes("j"), 1));
-        decoder.checkOrder(Dump.bytes("k"), 1);
-        assertThrows(IllegalArgumentException.class, () -> decoder.checkOrder(Dump.bytes("k"), 1));
-        assertThrows(IllegalArgumentException.class, () -> decoder.checkOrder(Dump.bytes("z"), 0));
-        decoder.checkOrder(Dump.bytes("l"), 1);
+        assertThrows(IllegalArgumentException.class, () -> decoder.checkOrder(Latin1.bytes("j"), 1));
+        decoder.checkOrder(Latin1.bytes("k"), 1);
+        assertThrows(IllegalArgumentException.class, () -> decoder.checkOrder(Latin1.bytes("k"), 1));
+        assertThrows(IllegalArgumentException.class, () -> decoder.checkOrder(Latin1.bytes("z"), 0));
+        decoder.checkOrder(Latin1.bytes("l"), 1);
         assertThrows(CorruptChunkException.class, () -> decoder.decode(new Dump(), 16, RdbReadOptions.Heap.UNLIMITED));
     }
 
@@ -294,7 +295,7 @@ class ChunkTest {
                         "{\"id\":" + i + ",\"email\":\"user" + random.nextInt(1_000_000) + "@example.com\",\"active\":"
                                 + random.nextBoolean() + ",\"plan\":\"basic\",\"logins\":" + random.nextInt(1000) + "}";
                 valueBytes[0] += json.length();
-                sink.string(0, Dump.bytes("user:" + i), -1, Dump.bytes(json));
+                sink.string(0, Latin1.bytes("user:" + i), -1, Latin1.bytes(json));
             }
         };
         try (Engine engine = engineWith(data, true);

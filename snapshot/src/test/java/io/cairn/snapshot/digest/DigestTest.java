@@ -9,6 +9,7 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.dataset.Dump;
 import io.cairn.testing.dataset.RandomDump;
@@ -79,7 +80,7 @@ class DigestTest {
                 for (String key : List.of("k", "l")) {
                     for (String value : List.of("", "v", "w")) {
                         DumpDigest digest = new DumpDigest();
-                        digest.string(db, Dump.bytes(key), expiry, Dump.bytes(value));
+                        digest.string(db, Latin1.bytes(key), expiry, Latin1.bytes(value));
                         assertTrue(seen.add(digest.sum().hex()));
                     }
                 }
@@ -119,8 +120,8 @@ class DigestTest {
         RandomDump.of(5, 100).drain(diff.left());
         RandomDump.of(5, 100).drain(diff.right());
         assertEquals(List.of(), diff.differences(10));
-        diff.left().string(7, Dump.bytes("only left"), -1, Dump.bytes("x"));
-        diff.right().string(7, Dump.bytes("only\0right"), -1, Dump.bytes("x"));
+        diff.left().string(7, Latin1.bytes("only left"), -1, Latin1.bytes("x"));
+        diff.right().string(7, Latin1.bytes("only\0right"), -1, Latin1.bytes("x"));
         put(diff.left(), "type", ValueType.LIST, -1, "a");
         put(diff.right(), "type", ValueType.SET, -1, "a");
         put(diff.left(), "expiry", ValueType.SET, -1, "a");
@@ -147,20 +148,20 @@ class DigestTest {
             byte[] value = new byte[length];
             new Random(length).nextBytes(value);
             DumpDigest streamed = new DumpDigest();
-            streamed.longString(0, Dump.bytes("k"), -1, length, new ByteArrayInputStream(value));
+            streamed.longString(0, Latin1.bytes("k"), -1, length, new ByteArrayInputStream(value));
             assertEquals(ofString(value), streamed.sum());
             assertThrows(
                     EOFException.class,
-                    () -> streamed.longString(0, Dump.bytes("k"), -1, length + 1, new ByteArrayInputStream(value)));
+                    () -> streamed.longString(0, Latin1.bytes("k"), -1, length + 1, new ByteArrayInputStream(value)));
         }
     }
 
     @Test
     void ignoresTheEncodingOfAHyperLogLog() throws IOException {
-        byte[] dense = Arrays.copyOf(Dump.bytes("HYLL"), 16 + 12_288);
+        byte[] dense = Arrays.copyOf(Latin1.bytes("HYLL"), 16 + 12_288);
         dense[16] = (byte) 0xC0; // register 1 is 7
         dense[17] = 1;
-        byte[] sparse = Arrays.copyOf(Dump.bytes("HYLL\1"), 20);
+        byte[] sparse = Arrays.copyOf(Latin1.bytes("HYLL\1"), 20);
         System.arraycopy(new byte[] {0, (byte) 0x98, 0x7F, (byte) 0xFD}, 0, sparse, 16, 4);
         assertEquals(ofString(dense), ofString(sparse));
         for (int at = 0; at < sparse.length; at++) {
@@ -180,7 +181,7 @@ class DigestTest {
             // A run of zeros that ends near the last register, followed by arbitrary runs.
             byte[] value = new byte[18 + random.nextInt(4)];
             random.nextBytes(value);
-            System.arraycopy(Dump.bytes("HYLL\1"), 0, value, 0, 5);
+            System.arraycopy(Latin1.bytes("HYLL\1"), 0, value, 0, 5);
             value[16] = 0x7F;
             value[17] |= (byte) 0xF0;
             assertEquals(1, ofString(value).keys());
@@ -191,8 +192,8 @@ class DigestTest {
     void seesAWrongElementCount() throws IOException {
         DumpDiff diff = new DumpDiff();
         put(diff.left(), "k", ValueType.SET, -1, "a");
-        diff.right().begin(7, Dump.bytes("k"), -1, ValueType.SET, 2);
-        diff.right().element(Dump.bytes("a"));
+        diff.right().begin(7, Latin1.bytes("k"), -1, ValueType.SET, 2);
+        diff.right().element(Latin1.bytes("a"));
         diff.right().end();
         assertEquals(List.of("db=7 key=k set elements left=1 right=2"), diff.differences(10));
     }
@@ -202,12 +203,12 @@ class DigestTest {
         DumpDiff diff = new DumpDiff();
         for (long expiry : new long[] {-1, 5}) {
             put(diff.left(), "h" + expiry, ValueType.HASH, -1, "a");
-            diff.right().beginTimedHash(7, Dump.bytes("h" + expiry), -1, 1, 5);
-            diff.right().timedPair(Dump.bytes("a"), Dump.bytes("value of a"), expiry);
+            diff.right().beginTimedHash(7, Latin1.bytes("h" + expiry), -1, 1, 5);
+            diff.right().timedPair(Latin1.bytes("a"), Latin1.bytes("value of a"), expiry);
             diff.right().end();
         }
-        diff.left().library(Dump.bytes("#!lua name=lib\none"));
-        diff.right().library(Dump.bytes("#!lua name=lib\ntwo"));
+        diff.left().library(Latin1.bytes("#!lua name=lib\none"));
+        diff.right().library(Latin1.bytes("#!lua name=lib\ntwo"));
         assertEquals(
                 Set.of("db=7 key=h5 hash value differs elements=1", "library=lib code differs"),
                 Set.copyOf(diff.differences(10)));
@@ -216,8 +217,8 @@ class DigestTest {
     @Test
     void seesProducersButNotTheirCountsOrExpiredMessages() throws IOException {
         StreamPart defaults = new StreamPart.Producers(100, 100, 1);
-        StreamPart producer = new StreamPart.Producer(Dump.bytes("p"), 1);
-        StreamPart message = new StreamPart.Message(Dump.bytes("m"), new StreamId(1000, 0));
+        StreamPart producer = new StreamPart.Producer(Latin1.bytes("p"), 1);
+        StreamPart message = new StreamPart.Message(Latin1.bytes("m"), new StreamId(1000, 0));
         KeyDigest plain = ofStream(0);
         assertEquals(plain, ofStream(0, defaults, new StreamPart.Sent(3, 4)));
         assertNotEquals(plain, ofStream(0, new StreamPart.Producers(100, 99, 0)));
@@ -225,7 +226,7 @@ class DigestTest {
         assertEquals(plain, ofStream(101_000, defaults, producer, message));
         assertNotEquals(
                 ofStream(0, defaults, producer, message),
-                ofStream(0, defaults, new StreamPart.Producer(Dump.bytes("q"), 1), message));
+                ofStream(0, defaults, new StreamPart.Producer(Latin1.bytes("q"), 1), message));
     }
 
     private static KeyDigest ofStream(long nowMillis, StreamPart... parts) throws IOException {
@@ -236,7 +237,7 @@ class DigestTest {
                 digests.add(digest);
             }
         };
-        sink.begin(0, Dump.bytes("k"), -1, ValueType.STREAM, 0);
+        sink.begin(0, Latin1.bytes("k"), -1, ValueType.STREAM, 0);
         for (StreamPart part : parts) {
             sink.part(part);
         }
@@ -246,7 +247,7 @@ class DigestTest {
 
     private static DumpDigest.Sum ofString(byte[] value) throws IOException {
         DumpDigest digest = new DumpDigest();
-        digest.string(0, Dump.bytes("k"), -1, value);
+        digest.string(0, Latin1.bytes("k"), -1, value);
         return digest.sum();
     }
 
@@ -264,12 +265,12 @@ class DigestTest {
 
     private static void put(EntrySink sink, String key, ValueType type, long expiry, String... elements)
             throws IOException {
-        sink.begin(7, Dump.bytes(key), expiry, type, elements.length);
+        sink.begin(7, Latin1.bytes(key), expiry, type, elements.length);
         for (String element : elements) {
             switch (type) {
-                case HASH -> sink.pair(Dump.bytes(element), Dump.bytes("value of " + element));
-                case ZSET -> sink.scored(Dump.bytes(element), element.length());
-                default -> sink.element(Dump.bytes(element));
+                case HASH -> sink.pair(Latin1.bytes(element), Latin1.bytes("value of " + element));
+                case ZSET -> sink.scored(Latin1.bytes(element), element.length());
+                default -> sink.element(Latin1.bytes(element));
             }
         }
         sink.end();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.Latin1;
 import io.cairn.testing.dataset.Dump;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -131,10 +132,10 @@ class HashFieldExpiryTest {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         RdbWriter writer = new RdbWriter(RdbOutput.to(bytes), options);
         writer.header(new RdbHeader(1, 1, null));
-        writer.beginTimedHash(0, Dump.bytes("h"), -1, 3, FIRST);
-        writer.timedPair(Dump.bytes("a"), Dump.bytes("1"), -1);
-        writer.timedPair(Dump.bytes("b"), Dump.bytes("2"), FIRST);
-        writer.timedPair(Dump.bytes("c"), Dump.bytes("3"), FIRST + 250);
+        writer.beginTimedHash(0, Latin1.bytes("h"), -1, 3, FIRST);
+        writer.timedPair(Latin1.bytes("a"), Latin1.bytes("1"), -1);
+        writer.timedPair(Latin1.bytes("b"), Latin1.bytes("2"), FIRST);
+        writer.timedPair(Latin1.bytes("c"), Latin1.bytes("3"), FIRST + 250);
         writer.end();
         writer.finish();
         assertEquals(options.dialect().hasFieldExpiry() ? 0 : 1, writer.untimedHashes());

@@ -7,6 +7,7 @@ import static io.cairn.snapshot.rdb.RdbBytes.rdb;
 import static io.cairn.snapshot.rdb.RdbBytes.ziplist;
 
 import io.cairn.engine.entry.ValueType;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.dataset.Dump;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -240,9 +241,9 @@ final class OldEncodings {
         put("32 bit", ValueType.STRING, -1, "short");
         rdb.key(0, "64 bit").raw(0x81).big(8, 5).ascii("short");
         put("64 bit", ValueType.STRING, -1, "short");
-        rdb.key(0, "lzf").lzf(Dump.bytes("abc".repeat(1000) + "d".repeat(1000)));
+        rdb.key(0, "lzf").lzf(Latin1.bytes("abc".repeat(1000) + "d".repeat(1000)));
         put("lzf", ValueType.STRING, -1, "abc".repeat(1000) + "d".repeat(1000));
-        rdb.raw(0).lzf(Dump.bytes("key ".repeat(20))).string("");
+        rdb.raw(0).lzf(Latin1.bytes("key ".repeat(20))).string("");
         put("key ".repeat(20), ValueType.STRING, -1, "");
         rdb.raw(0xFE, 9).key(0, "elsewhere").string("x");
         expected.entries().put("9/elsewhere", new Dump.Entry(ValueType.STRING, -1, "x"));

@@ -1,5 +1,6 @@
 package io.cairn.snapshot.rdb;
 
+import io.cairn.testing.Latin1;
 import io.cairn.testing.dataset.Dump;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ final class RdbBytes {
     }
 
     RdbBytes ascii(String text) {
-        return raw(Dump.bytes(text));
+        return raw(Latin1.bytes(text));
     }
 
     RdbBytes little(int size, long value) {
@@ -64,7 +65,7 @@ final class RdbBytes {
     }
 
     RdbBytes string(String text) {
-        return string(Dump.bytes(text));
+        return string(Latin1.bytes(text));
     }
 
     /** A string compressed, whether that is shorter or not. */

@@ -3,7 +3,7 @@ package io.cairn.snapshot.rdb;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.testing.dataset.Dump;
+import io.cairn.testing.Latin1;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,11 +22,11 @@ class RdbFormatTest {
         RdbOrigin origin = new RdbOrigin("8371b4fb1155b71f4a04d3e1bc3e18c4a990aeeb", 1000, 0);
         writer.header(new RdbHeader(1_700_000_000L, 1 << 20, origin));
         writer.database(0, 3, 1);
-        writer.string(0, Dump.bytes("greeting"), 1_700_000_060_000L, Dump.bytes("hello"));
-        writer.string(0, Dump.bytes("long"), -1, Dump.bytes("abcabcabcabcabcabcabcabc"));
-        writer.begin(0, Dump.bytes("board"), -1, ValueType.ZSET, 2);
-        writer.scored(Dump.bytes("ann"), 1.5);
-        writer.scored(Dump.bytes("7"), Double.POSITIVE_INFINITY);
+        writer.string(0, Latin1.bytes("greeting"), 1_700_000_060_000L, Latin1.bytes("hello"));
+        writer.string(0, Latin1.bytes("long"), -1, Latin1.bytes("abcabcabcabcabcabcabcabc"));
+        writer.begin(0, Latin1.bytes("board"), -1, ValueType.ZSET, 2);
+        writer.scored(Latin1.bytes("ann"), 1.5);
+        writer.scored(Latin1.bytes("7"), Double.POSITIVE_INFINITY);
         writer.end();
         writer.finish();
         StringBuilder lines = new StringBuilder();

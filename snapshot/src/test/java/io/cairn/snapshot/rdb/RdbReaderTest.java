@@ -13,6 +13,7 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.snapshot.digest.DumpDigest;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.dataset.Dump;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -40,12 +41,12 @@ class RdbReaderTest {
         // Module data: id, when, then one value of each kind.
         rdb.raw(0xF7, 0x81).big(8, -123).raw(2, 1);
         rdb.raw(1, 0x81).big(8, -1).raw(2, 5, 3, 0, 0, 0, 0, 4, 0, 0, 0, 0, 0, 0, 0, 0, 5);
-        rdb.string("text").raw(5).lzf(Dump.bytes("again again again again")).raw(5, 0xC1, 1, 2, 0);
+        rdb.string("text").raw(5).lzf(Latin1.bytes("again again again again")).raw(5, 0xC1, 1, 2, 0);
         rdb.raw(0xF5).string("#!lua name=lib\n");
         rdb.raw(0xFE, 1).raw(0xFB, 1, 0).raw(0xF4, 1, 2, 3);
         rdb.key(0, "key").string("value");
         Dump expected = new Dump();
-        expected.string(1, Dump.bytes("key"), -1, Dump.bytes("value"));
+        expected.string(1, Latin1.bytes("key"), -1, Latin1.bytes("value"));
         assertEquals(expected, RoundTripTest.read(rdb.end(), RdbReadOptions.DEFAULT));
     }
 
@@ -201,7 +202,7 @@ class RdbReaderTest {
         for (int type : new int[] {14, 18}) {
             int nodes = 18;
             RdbBytes rdb = rdb(10).key(type, "list").length(nodes);
-            byte[] item = Dump.bytes("x".repeat(1 << 20));
+            byte[] item = Latin1.bytes("x".repeat(1 << 20));
             for (int i = 0; i < nodes; i++) {
                 if (type == 14) {
                     rdb.string(ziplist(bytes(0x80).big(4, item.length).raw(item).done()));
@@ -214,7 +215,7 @@ class RdbReaderTest {
             read(rdb.end(), new Counting(counts, digest));
             assertEquals(List.of(EntrySink.UNKNOWN_COUNT), counts);
             DumpDigest expected = new DumpDigest();
-            expected.begin(0, Dump.bytes("list"), -1, ValueType.LIST, nodes);
+            expected.begin(0, Latin1.bytes("list"), -1, ValueType.LIST, nodes);
             for (int i = 0; i < nodes; i++) {
                 expected.element(item);
             }

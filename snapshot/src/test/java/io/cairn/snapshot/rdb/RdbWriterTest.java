@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.dataset.Dump;
 import io.cairn.testing.dataset.RandomDump;
 import java.io.ByteArrayInputStream;
@@ -143,15 +144,15 @@ class RdbWriterTest {
     void replicationPositionIsValidOrAbsent() {
         RdbFields fields = new RdbFields();
         String id = "8371b4fb1155b71f4a04d3e1bc3e18c4a990aeeb";
-        fields.aux("repl-id", Dump.bytes(id));
+        fields.aux("repl-id", Latin1.bytes(id));
         assertEquals(Optional.empty(), fields.origin());
-        fields.aux("repl-offset", Dump.bytes("12"));
+        fields.aux("repl-offset", Latin1.bytes("12"));
         assertEquals(Optional.of(new RdbOrigin(id, 12, -1)), fields.origin());
-        fields.aux("repl-stream-db", Dump.bytes("garbage"));
+        fields.aux("repl-stream-db", Latin1.bytes("garbage"));
         assertEquals(Optional.empty(), fields.origin());
-        fields.aux("repl-stream-db", Dump.bytes("3"));
+        fields.aux("repl-stream-db", Latin1.bytes("3"));
         assertEquals(Optional.of(new RdbOrigin(id, 12, 3)), fields.origin());
-        fields.aux("repl-id", Dump.bytes("short"));
+        fields.aux("repl-id", Latin1.bytes("short"));
         assertEquals(Optional.empty(), fields.origin());
         assertThrows(IllegalArgumentException.class, () -> new RdbOrigin("short", 12, 3));
     }
@@ -166,7 +167,7 @@ class RdbWriterTest {
                 int count = key == 0 ? 100_000 : 3;
                 large.begin(0, new byte[] {(byte) key}, -1, ValueType.SET, count);
                 for (int i = 0; i < count; i++) {
-                    large.element(Dump.bytes("member " + (i == count - 1 && key == 0 && twice ? 5 : i)));
+                    large.element(Latin1.bytes("member " + (i == count - 1 && key == 0 && twice ? 5 : i)));
                 }
                 large.end();
             }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.snapshot.RdbFile;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.dataset.Dump;
 import io.cairn.testing.dataset.Peers;
 import io.cairn.testing.dataset.RandomDump;
@@ -260,7 +261,7 @@ class RedisDumpIT {
     private static void interesting(EntrySink sink) throws IOException {
         List<byte[]> values = Peers.interestingValues(5);
         for (int i = 0; i < values.size(); i++) {
-            sink.string(0, Dump.bytes("s" + i), -1, values.get(i));
+            sink.string(0, Latin1.bytes("s" + i), -1, values.get(i));
         }
         List<List<byte[]>> groups = new ArrayList<>(List.of(unique(values), unique(values.subList(0, 100))));
         for (int i = 0; i < values.size(); i++) {
@@ -269,22 +270,22 @@ class RedisDumpIT {
         int group = 0;
         for (List<byte[]> elements : groups) {
             String suffix = "-" + group++;
-            list(sink, Dump.bytes("list" + suffix), elements);
-            collection(sink, ValueType.SET, Dump.bytes("set" + suffix), elements);
-            collection(sink, ValueType.HASH, Dump.bytes("hash" + suffix), elements);
-            collection(sink, ValueType.ZSET, Dump.bytes("zset" + suffix), elements);
+            list(sink, Latin1.bytes("list" + suffix), elements);
+            collection(sink, ValueType.SET, Latin1.bytes("set" + suffix), elements);
+            collection(sink, ValueType.HASH, Latin1.bytes("hash" + suffix), elements);
+            collection(sink, ValueType.ZSET, Latin1.bytes("zset" + suffix), elements);
         }
         for (int width : new int[] {15, 31, 63}) {
-            List<byte[]> numbers = List.of(Dump.bytes("1"), Dump.bytes("-5"), Dump.bytes("" + (1L << width - 1)));
-            collection(sink, ValueType.SET, Dump.bytes("intset" + width), numbers);
+            List<byte[]> numbers = List.of(Latin1.bytes("1"), Latin1.bytes("-5"), Latin1.bytes("" + (1L << width - 1)));
+            collection(sink, ValueType.SET, Latin1.bytes("intset" + width), numbers);
         }
-        sink.string(3, Dump.bytes("12345"), 4_102_444_800_123L, Dump.bytes("key that is a number"));
-        sink.string(3, Dump.bytes("long key ".repeat(1000)), -1, Dump.bytes("x"));
+        sink.string(3, Latin1.bytes("12345"), 4_102_444_800_123L, Latin1.bytes("key that is a number"));
+        sink.string(3, Latin1.bytes("long key ".repeat(1000)), -1, Latin1.bytes("x"));
     }
 
     private static List<byte[]> unique(List<byte[]> values) {
         return new TreeSet<>(values.stream().map(Dump::text).toList())
-                .stream().map(Dump::bytes).toList();
+                .stream().map(Latin1::bytes).toList();
     }
 
     private static void list(EntrySink sink, byte[] key, List<byte[]> elements) throws IOException {

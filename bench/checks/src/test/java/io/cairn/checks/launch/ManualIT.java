@@ -152,7 +152,7 @@ class ManualIT {
                 RespClient toMember = new RespClient(member.port())) {
             Await.awaitInfo(toPrimary, "counting_replicas:1");
             toPrimary.succeed("SET", "trail:1", "north");
-            Await.awaitInStep(toPrimary, toMember);
+            Await.awaitInSync(toPrimary, toMember);
             toMember.succeed("REPLICAOF", "127.0.0.1", empty.port());
             toMember.succeed("QUORUM", "LEAVE");
             Await.await("the data is replaced", () -> toMember.succeed("DBSIZE").equals(0L));

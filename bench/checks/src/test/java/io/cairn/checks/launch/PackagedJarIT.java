@@ -252,9 +252,9 @@ class PackagedJarIT {
                 "--engine memory --masteruser replica --masterauth pw --tls-replication yes --replicaof 127.0.0.1 "
                         + tlsPort + TLS);
         try (RespClient reader = new RespClient(replicaPort)) {
-            Await.awaitInStep(client, reader);
+            Await.awaitInSync(client, reader);
             client.succeed("SET", "after", "stream");
-            Await.awaitInStep(client, reader);
+            Await.awaitInSync(client, reader);
             assertEquals("snapshot", reader.text("GET", "before"));
             assertEquals("stream", reader.text("GET", "after"));
         }

@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.batch;
 
+import static io.cairn.testing.Latin1.bytes;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -51,10 +52,6 @@ class CommandBatchTest {
         keyspace = newKeyspace();
         context.keyspace(keyspace);
         batch = new CommandBatch(context, true);
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(US_ASCII);
     }
 
     private static byte[] row(String value, long expireAtMillis) {

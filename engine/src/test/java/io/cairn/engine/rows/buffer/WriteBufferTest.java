@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.buffer;
 
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -20,7 +21,6 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
@@ -298,10 +298,6 @@ class WriteBufferTest {
         BatchRows batch = new BatchRows();
         batch.putMeta(7, 1, bytes(key), bytes(row));
         return batch;
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
     }
 
     private static void await(CountDownLatch latch) {

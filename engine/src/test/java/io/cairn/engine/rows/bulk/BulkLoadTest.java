@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.bulk;
 
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -21,7 +22,6 @@ import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.rows.rocks.RocksTuning;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,10 +45,6 @@ class BulkLoadTest {
 
     private Path store() {
         return directory.resolve("rows");
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.ISO_8859_1);
     }
 
     private static byte[] fullKey(int namespace, byte[] key) {

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.cache;
 
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -330,9 +331,5 @@ class CompleteCollectionsTest {
         Map<String, Long> stats = new LinkedHashMap<>();
         cached.stats(stats);
         return stats.getOrDefault("element_cache_" + name, -1L);
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
     }
 }

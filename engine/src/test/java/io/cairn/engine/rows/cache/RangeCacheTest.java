@@ -234,7 +234,7 @@ class RangeCacheTest {
             }
             int version = random.nextInt(VERSIONS);
             try (RowCursor cursor = cursor(version, random)) {
-                wander(random, cursor, version, keys);
+                moveRandomly(random, cursor, version, keys);
             }
         }
         for (int version = 0; version < VERSIONS; version++) {
@@ -276,7 +276,7 @@ class RangeCacheTest {
         cache.committed(batch);
     }
 
-    private void wander(Random random, RowCursor cursor, int version, int keys) {
+    private void moveRandomly(Random random, RowCursor cursor, int version, int keys) {
         NavigableMap<byte[], byte[]> all = rows.subMap(bound(version), true, bound(version + 1), false);
         Map.Entry<byte[], byte[]> at = null;
         boolean known = false;

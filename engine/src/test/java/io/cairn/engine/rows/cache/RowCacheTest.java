@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.cache;
 
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -471,9 +472,5 @@ class RowCacheTest {
 
     private static int hash(int namespace, String key) {
         return KeyHash.of(namespace, bytes(key));
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.disk;
 
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -64,7 +65,7 @@ class RocksBlobsTest extends RowStoreContract {
         return value;
     }
 
-    private static long bytes(Path where, String kind) throws IOException {
+    private static long fileBytes(Path where, String kind) throws IOException {
         try (Stream<Path> files = Files.list(where)) {
             return files.filter(file -> file.toString().endsWith(kind))
                     .mapToLong(file -> file.toFile().length())
@@ -86,7 +87,7 @@ class RocksBlobsTest extends RowStoreContract {
             write(batch -> batch.put(Family.SCORES, key, noise(1)));
         }
         store.flush();
-        long before = bytes(directory.resolve("rows"), ".sst");
+        long before = fileBytes(directory.resolve("rows"), ".sst");
         assertTrue(before >= 20 * LONG);
         for (int i = 0; i < 20; i++) {
             byte[] key = bytes("k" + i);
@@ -103,7 +104,7 @@ class RocksBlobsTest extends RowStoreContract {
         write(batch -> batch.put(Family.ROWS, bytes("k"), noise(1)));
         store.flush();
         assertEquals(0, store.stats().get("memtable_bytes") >> 20);
-        assertTrue(bytes(directory.resolve("rows"), ".blob") >= LONG);
+        assertTrue(fileBytes(directory.resolve("rows"), ".blob") >= LONG);
         assertArrayEquals(noise(1), store.get(Family.ROWS, bytes("k"), ReadOptions.DISK));
     }
 
@@ -133,8 +134,8 @@ class RocksBlobsTest extends RowStoreContract {
             bulk.finish();
         }
         try (RocksRowStore loaded = RocksRowStore.open(where, options())) {
-            assertTrue(bytes(where, ".sst") < LONG);
-            assertTrue(bytes(where, ".blob") >= 3 * LONG);
+            assertTrue(fileBytes(where, ".sst") < LONG);
+            assertTrue(fileBytes(where, ".blob") >= 3 * LONG);
             for (int i = 0; i < 3; i++) {
                 assertArrayEquals(noise(i), loaded.get(Family.ROWS, bytes("k" + i), ReadOptions.DISK));
             }

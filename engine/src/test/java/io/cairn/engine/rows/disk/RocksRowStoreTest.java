@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.disk;
 
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

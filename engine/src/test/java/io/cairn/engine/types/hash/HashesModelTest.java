@@ -1,7 +1,7 @@
 package io.cairn.engine.types.hash;
 
-import static io.cairn.engine.types.Workbench.bytes;
 import static io.cairn.engine.types.Workbench.text;
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -21,6 +21,7 @@ import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.MemberSet;
 import io.cairn.engine.types.element.Packed;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -56,8 +57,8 @@ public class HashesModelTest extends CollectionModelTest<HashesModelTest.Model> 
         int bytes() {
             int bytes = 1;
             for (Map.Entry<String, String> field : fields.entrySet()) {
-                bytes += Packed.elementBytes(Workbench.bytes(field.getKey()))
-                        + Packed.elementBytes(Workbench.bytes(field.getValue()));
+                bytes += Packed.elementBytes(Latin1.bytes(field.getKey()))
+                        + Packed.elementBytes(Latin1.bytes(field.getValue()));
             }
             return bytes;
         }
@@ -71,7 +72,7 @@ public class HashesModelTest extends CollectionModelTest<HashesModelTest.Model> 
         Random random = new Random(seed);
         limits = LIMITS.get(random.nextInt(LIMITS.size()));
         longFields = random.nextInt(3) == 0;
-        try (Workbench bench = Workbench.reluctant(openStore(), limits, random, 100)) {
+        try (Workbench bench = Workbench.withWouldBlock(openStore(), limits, random, 100)) {
             changeAndCompare(bench, random, 200);
         }
     }

@@ -1,7 +1,7 @@
 package io.cairn.engine.types.list;
 
-import static io.cairn.engine.types.Workbench.bytes;
 import static io.cairn.engine.types.Workbench.text;
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -30,7 +30,7 @@ public class ListsModelTest extends CollectionModelTest<List<String>> {
     @Seeded
     void behavesAsAList(long seed) throws IOException {
         Random random = new Random(seed);
-        try (Workbench bench = Workbench.reluctant(openStore(), LIMITS, random, 1500)) {
+        try (Workbench bench = Workbench.withWouldBlock(openStore(), LIMITS, random, 1500)) {
             changeAndCompare(bench, random, 300);
         }
     }

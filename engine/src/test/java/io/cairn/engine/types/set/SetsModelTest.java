@@ -1,7 +1,7 @@
 package io.cairn.engine.types.set;
 
-import static io.cairn.engine.types.Workbench.bytes;
 import static io.cairn.engine.types.Workbench.text;
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -97,7 +97,7 @@ public class SetsModelTest extends CollectionModelTest<SetsModelTest.Model> {
     void behavesAsASet(long seed) throws IOException {
         Random random = new Random(seed);
         limits = LIMITS.get(random.nextInt(LIMITS.size()));
-        try (Workbench bench = Workbench.reluctant(openStore(), limits, random, 1500)) {
+        try (Workbench bench = Workbench.withWouldBlock(openStore(), limits, random, 1500)) {
             changeAndCompare(bench, random, 200);
         }
     }

@@ -10,6 +10,7 @@ import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.element.MemberSet;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,7 +29,7 @@ class UnionCursorTest {
             Set<String> expected = new TreeSet<>();
             List<byte[]> sets = new ArrayList<>();
             for (int number = random.nextInt(UnionCursor.MAX_SETS) + 1; number > 0; number--) {
-                byte[] key = Workbench.bytes("set" + number);
+                byte[] key = Latin1.bytes("set" + number);
                 SetEdit set = Sets.edit(bench.batch, 0, key, bench.row(key));
                 int kinds = 1 + random.nextInt(2000);
                 boolean words = random.nextBoolean();
@@ -36,7 +37,7 @@ class UnionCursorTest {
                     String member = random.nextInt(50) == 0 && words
                             ? Workbench.longName(random, 5)
                             : (words && random.nextBoolean() ? "w" : "") + random.nextInt(kinds);
-                    set.add(Workbench.bytes(member));
+                    set.add(Latin1.bytes(member));
                     expected.add(member);
                 }
                 set.store();
@@ -74,15 +75,15 @@ class UnionCursorTest {
         for (int number = 0; number < 3; number++) {
             MemberSet members = new MemberSet();
             for (int i = 0; i < 1000; i++) {
-                members.add(Workbench.bytes("member" + i * number));
+                members.add(Latin1.bytes("member" + i * number));
             }
-            byte[] key = Workbench.bytes("set" + number);
+            byte[] key = Latin1.bytes("set" + number);
             filling.row(key);
             Sets.store(filling.batch, 0, key, members);
             sets.add(Objects.requireNonNull(filling.row(key)));
         }
         filling.commit();
-        try (Workbench bench = Workbench.reluctant(store, Limits.DEFAULT, new Random(seed), 4)) {
+        try (Workbench bench = Workbench.withWouldBlock(store, Limits.DEFAULT, new Random(seed), 4)) {
             for (int tries = 0; tries < 10; tries++) {
                 try (UnionCursor union = new UnionCursor(bench.batch, sets)) {
                     assertTrue(union.next());
@@ -105,12 +106,12 @@ class UnionCursorTest {
             boolean isThere = expected.contains(member);
             int what = random.nextInt(asks ? 4 : 100);
             if (what == 0) {
-                assertEquals(isThere, members.remove(Workbench.bytes(member)));
+                assertEquals(isThere, members.remove(Latin1.bytes(member)));
                 expected.remove(member);
             } else if (what == 1) {
-                assertEquals(!isThere, members.add(Workbench.bytes(member)));
+                assertEquals(!isThere, members.add(Latin1.bytes(member)));
             } else if (!isThere) {
-                members.addNew(Workbench.bytes(member));
+                members.addNew(Latin1.bytes(member));
             }
             if (what != 0 && !isThere) {
                 expected.add(member);
@@ -120,6 +121,6 @@ class UnionCursorTest {
         assertArrayEquals(
                 expected.toArray(),
                 members.toList().stream().map(Workbench::text).toArray());
-        expected.forEach(member -> assertTrue(members.contains(Workbench.bytes(member))));
+        expected.forEach(member -> assertTrue(members.contains(Latin1.bytes(member))));
     }
 }

@@ -1,7 +1,7 @@
 package io.cairn.engine.types.stream;
 
-import static io.cairn.engine.types.Workbench.bytes;
 import static io.cairn.engine.types.Workbench.text;
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -82,7 +82,7 @@ public class StreamsModelTest extends CollectionModelTest<StreamsModelTest.Model
     @Seeded
     void behavesAsAStream(long seed) throws IOException {
         Random random = new Random(seed);
-        try (Workbench bench = Workbench.reluctant(openStore(), Limits.DEFAULT, random, 1500)) {
+        try (Workbench bench = Workbench.withWouldBlock(openStore(), Limits.DEFAULT, random, 1500)) {
             changeAndCompare(bench, random, 400);
         }
     }

@@ -2,7 +2,7 @@ package io.cairn.engine.types.string;
 
 import static io.cairn.engine.types.FormatPage.assertDocumented;
 import static io.cairn.engine.types.FormatPage.assertDocumentedRows;
-import static io.cairn.engine.types.Workbench.bytes;
+import static io.cairn.testing.Latin1.bytes;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;

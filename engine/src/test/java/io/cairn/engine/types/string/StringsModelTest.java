@@ -1,6 +1,6 @@
 package io.cairn.engine.types.string;
 
-import static io.cairn.engine.types.Workbench.bytes;
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -45,7 +45,7 @@ public class StringsModelTest {
     void behavesAsAnArrayOfBytes(long seed) throws IOException {
         Random random = new Random(seed);
         model = new HashMap<>();
-        try (Workbench bench = Workbench.reluctant(openStore(), Limits.DEFAULT, random, 100)) {
+        try (Workbench bench = Workbench.withWouldBlock(openStore(), Limits.DEFAULT, random, 100)) {
             Map<Integer, byte[]> committed = Map.of();
             for (int step = 0; step < 300; step++) {
                 Map<Integer, byte[]> before = new HashMap<>(model);

@@ -1,7 +1,7 @@
 package io.cairn.engine.types.zset;
 
-import static io.cairn.engine.types.Workbench.bytes;
 import static io.cairn.engine.types.Workbench.text;
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;

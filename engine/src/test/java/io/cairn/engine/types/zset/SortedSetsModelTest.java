@@ -1,7 +1,7 @@
 package io.cairn.engine.types.zset;
 
-import static io.cairn.engine.types.Workbench.bytes;
 import static io.cairn.engine.types.Workbench.text;
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -99,7 +99,7 @@ public class SortedSetsModelTest extends CollectionModelTest<SortedSetsModelTest
         limits = random.nextBoolean() ? FEW : MANY;
         names = limits.equals(FEW) ? 30 : 130;
         longMembers = random.nextInt(3) == 0;
-        try (Workbench bench = Workbench.reluctant(openStore(), limits, random, 1500)) {
+        try (Workbench bench = Workbench.withWouldBlock(openStore(), limits, random, 1500)) {
             changeAndCompare(bench, random, 250);
         }
     }

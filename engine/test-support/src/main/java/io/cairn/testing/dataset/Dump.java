@@ -1,5 +1,7 @@
 package io.cairn.testing.dataset;
 
+import static io.cairn.testing.Latin1.bytes;
+
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
@@ -180,11 +182,6 @@ public final class Dump implements EntrySink {
     /** Bytes as a string of one character each. */
     public static String text(byte[] bytes) {
         return new String(bytes, StandardCharsets.ISO_8859_1);
-    }
-
-    /** The bytes of such a string. */
-    public static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.ISO_8859_1);
     }
 
     @Override

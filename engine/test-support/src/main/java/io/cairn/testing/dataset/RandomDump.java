@@ -2,6 +2,7 @@ package io.cairn.testing.dataset;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.testing.Latin1;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Random;
@@ -48,11 +49,11 @@ public final class RandomDump {
     private void fill(EntrySink sink, int keys) throws IOException {
         for (int i = 0; i < keys; i++) {
             int db = random.nextInt(3);
-            byte[] key = Dump.bytes("key:" + i + (random.nextInt(10) == 0 ? "/" + text() : ""));
+            byte[] key = Latin1.bytes("key:" + i + (random.nextInt(10) == 0 ? "/" + text() : ""));
             long expiry = random.nextInt(3) == 0 ? 4_000_000_000_000L + random.nextInt() : -1;
             ValueType type = ValueType.values()[random.nextInt(types)];
             if (type == ValueType.STRING) {
-                sink.string(db, key, expiry, Dump.bytes(text()));
+                sink.string(db, key, expiry, Latin1.bytes(text()));
                 continue;
             }
             if (type == ValueType.STREAM) {
@@ -66,7 +67,7 @@ public final class RandomDump {
             }
             sink.begin(db, key, expiry, type, count);
             for (String name : names) {
-                element(sink, type, Dump.bytes(name));
+                element(sink, type, Latin1.bytes(name));
             }
             sink.end();
         }
@@ -74,7 +75,7 @@ public final class RandomDump {
 
     private void element(EntrySink sink, ValueType type, byte[] name) throws IOException {
         switch (type) {
-            case HASH -> sink.pair(name, Dump.bytes(text()));
+            case HASH -> sink.pair(name, Latin1.bytes(text()));
             case ZSET -> sink.scored(name, score());
             default -> sink.element(name);
         }

@@ -4,6 +4,7 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.testing.Latin1;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,9 +106,10 @@ final class StreamParts {
         parts.add(new StreamPart.Producers(1 + random.nextInt(86_400), 1 + random.nextInt(10_000), count));
         for (int i = 0; i < count; i++) {
             int messages = 1 + random.nextInt(5);
-            parts.add(new StreamPart.Producer(Dump.bytes("producer" + i), messages));
+            parts.add(new StreamPart.Producer(Latin1.bytes("producer" + i), messages));
             for (int j = 0; j < messages; j++) {
-                parts.add(new StreamPart.Message(Dump.bytes("message" + j), new StreamId(random.nextInt(1 << 20), j)));
+                parts.add(
+                        new StreamPart.Message(Latin1.bytes("message" + j), new StreamId(random.nextInt(1 << 20), j)));
             }
         }
         parts.add(new StreamPart.Sent(random.nextInt(100), random.nextInt(100)));
@@ -120,7 +122,7 @@ final class StreamParts {
             String text = number
                     ? Long.toString(random.nextLong() >> random.nextInt(64))
                     : "w" + random.nextInt(4) + "x".repeat(random.nextInt(10) == 0 ? widest / 7 : 0);
-            words[i] = Dump.bytes(i % 2 == 0 ? "field" + random.nextInt(2) : text);
+            words[i] = Latin1.bytes(i % 2 == 0 ? "field" + random.nextInt(2) : text);
         }
         return words;
     }
@@ -145,11 +147,11 @@ final class StreamParts {
         }
         StreamId last = random.nextBoolean() ? state.lastId() : state.firstId();
         long read = plain ? state.added(last) : random.nextInt(100) - 1L;
-        parts.add(new StreamPart.Group(Dump.bytes("group" + number), last, read, pending.size()));
+        parts.add(new StreamPart.Group(Latin1.bytes("group" + number), last, read, pending.size()));
         parts.addAll(pending);
         parts.add(new StreamPart.Consumers(claims.size()));
         for (int i = 0; i < claims.size(); i++) {
-            byte[] name = Dump.bytes("consumer" + i);
+            byte[] name = Latin1.bytes("consumer" + i);
             long millis = random.nextInt(1 << 30); // older types of streams have one time
             parts.add(
                     new StreamPart.Consumer(name, millis, millis, claims.get(i).size()));

@@ -1,5 +1,6 @@
 package io.cairn.server.command;
 
+import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -10,10 +11,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LongDoubleTest {
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.ISO_8859_1);
-    }
-
     private static String sum(String value, String increment) {
         return new String(LongDouble.sum(bytes(value), bytes(increment)), StandardCharsets.US_ASCII);
     }

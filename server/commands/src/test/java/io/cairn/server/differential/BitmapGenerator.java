@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
 import java.util.Arrays;
 import java.util.Random;
 
@@ -70,7 +71,7 @@ final class BitmapGenerator implements CommandGenerator {
     private static byte[] offset(Random random, boolean large) {
         int bits = large ? 1_000_000 : 1 + random.nextInt(300);
         int border = large && Draw.oneIn(random, 3) ? 65_536 * random.nextInt(15) + random.nextInt(3) - 1 : -1;
-        return Draw.bytes(Integer.toString(border >= 0 ? border : random.nextInt(bits)));
+        return Latin1.bytes(Integer.toString(border >= 0 ? border : random.nextInt(bits)));
     }
 
     /** All ones or all zeroes at times: what is looked for is not at the beginning then. */
@@ -109,9 +110,9 @@ final class BitmapGenerator implements CommandGenerator {
 
     private static byte[] position(Random random, boolean large) {
         if (large && !Draw.oneIn(random, 5)) {
-            return Draw.bytes(Integer.toString(random.nextInt(1_200_000) - (random.nextBoolean() ? 0 : 1_100_000)));
+            return Latin1.bytes(Integer.toString(random.nextInt(1_200_000) - (random.nextBoolean() ? 0 : 1_100_000)));
         }
-        return Draw.oneIn(random, 3) ? Draw.bytes(Integer.toString(random.nextInt(200) - 100)) : Draw.index(random);
+        return Draw.oneIn(random, 3) ? Latin1.bytes(Integer.toString(random.nextInt(200) - 100)) : Draw.index(random);
     }
 
     private static byte[][] bitop(Random random, boolean large) {
@@ -151,7 +152,7 @@ final class BitmapGenerator implements CommandGenerator {
     }
 
     private static byte[] overflow(Random random) {
-        return Draw.oneIn(random, 20) ? Draw.bytes("never") : Draw.of(random, "wrap", "sat", "FAIL", "fail", "Sat");
+        return Draw.oneIn(random, 20) ? Latin1.bytes("never") : Draw.of(random, "wrap", "sat", "FAIL", "fail", "Sat");
     }
 
     private static byte[] type(Random random) {
@@ -160,12 +161,12 @@ final class BitmapGenerator implements CommandGenerator {
         }
         boolean signed = random.nextBoolean();
         int width = Draw.oneIn(random, 3) ? (signed ? 64 : 63) - random.nextInt(2) : 1 + random.nextInt(63);
-        return Draw.bytes((signed ? "i" : "u") + width);
+        return Latin1.bytes((signed ? "i" : "u") + width);
     }
 
     private static byte[] field(Random random, boolean large, boolean farToo) {
         return switch (random.nextInt(12)) {
-            case 0, 1, 2 -> Draw.bytes("#" + random.nextInt(large ? 3000 : 12));
+            case 0, 1, 2 -> Latin1.bytes("#" + random.nextInt(large ? 3000 : 12));
             case 3 ->
                 farToo
                         ? Draw.of(random, FAR)
@@ -175,7 +176,7 @@ final class BitmapGenerator implements CommandGenerator {
     }
 
     private static byte[] operand(Random random) {
-        return Draw.oneIn(random, 4) ? Draw.bytes(Long.toString(random.nextLong())) : Draw.integer(random);
+        return Draw.oneIn(random, 4) ? Latin1.bytes(Long.toString(random.nextLong())) : Draw.integer(random);
     }
 
     /** What makes strings of other kinds, and shows what has become of them. */
@@ -185,7 +186,7 @@ final class BitmapGenerator implements CommandGenerator {
             case 0 -> of(random, "object").word("encoding").arg(key).build();
             case 1 -> of(random, "strlen").arg(key).build();
             case 2 -> of(random, "del").arg(key).build();
-            case 3 -> of(random, "expire").arg(key, Draw.bytes("100000")).build();
+            case 3 -> of(random, "expire").arg(key, Latin1.bytes("100000")).build();
             default -> of(random, "set").arg(key, Draw.integer(random)).build();
         };
     }

@@ -1,7 +1,8 @@
 package io.cairn.server.differential;
 
+import static io.cairn.testing.Latin1.bytes;
+
 import io.cairn.engine.rows.SplitRow;
-import java.nio.charset.StandardCharsets;
 import java.util.Random;
 
 /**
@@ -71,11 +72,6 @@ public final class Draw {
     /** One of the words. */
     public static byte[] of(Random random, String... words) {
         return bytes(words[random.nextInt(words.length)]);
-    }
-
-    /** Bytes of a text. */
-    public static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.ISO_8859_1);
     }
 
     /** A key: few names, shared by all families. */

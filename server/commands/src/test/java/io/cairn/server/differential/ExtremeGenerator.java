@@ -4,6 +4,7 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.KeySpec;
 import io.cairn.snapshot.rdb.Crc64;
+import io.cairn.testing.Latin1;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -124,7 +125,7 @@ final class ExtremeGenerator implements CommandGenerator {
 
     private static byte[][] restore(Random random, byte[] payload) {
         CommandBuilder restore = CommandBuilder.of(random, "restore").key();
-        restore.arg(Draw.oneIn(random, 2) ? Draw.bytes("0") : time(random)).arg(payload);
+        restore.arg(Draw.oneIn(random, 2) ? Latin1.bytes("0") : time(random)).arg(payload);
         return restore.maybe(2, "absttl").word("replace").whole();
     }
 
@@ -189,7 +190,7 @@ final class ExtremeGenerator implements CommandGenerator {
             default ->
                 command.arg(time(random))
                         .word("fields")
-                        .arg(Draw.bytes("1"))
+                        .arg(Latin1.bytes("1"))
                         .element()
                         .whole();
         };

@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
 import java.util.Random;
 
 /**
@@ -67,7 +68,7 @@ final class GeoGenerator implements CommandGenerator {
     }
 
     private static byte[] number(double value) {
-        return Draw.bytes(Double.toString(value));
+        return Latin1.bytes(Double.toString(value));
     }
 
     private static byte[] unit(Random random) {
@@ -179,7 +180,8 @@ final class GeoGenerator implements CommandGenerator {
                     .arg(
                             Draw.oneIn(random, 12)
                                     ? Draw.integer(random)
-                                    : Draw.bytes(Integer.toString(1 + random.nextInt(Draw.oneIn(random, 3) ? 60 : 5))))
+                                    : Latin1.bytes(
+                                            Integer.toString(1 + random.nextInt(Draw.oneIn(random, 3) ? 60 : 5))))
                     .maybe(3, "any");
         }
         return command.maybe(40, "any");

@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
 import java.util.Random;
 
 /**
@@ -39,14 +40,14 @@ final class HashGenerator implements CommandGenerator {
     /** Begins a command on a key: most often the hashes' own, so that it grows. */
     private static CommandBuilder of(Random random, String name) {
         CommandBuilder command = CommandBuilder.of(random, name);
-        return Draw.oneIn(random, 3) ? command.key() : command.arg(Draw.bytes(KEY));
+        return Draw.oneIn(random, 3) ? command.key() : command.arg(Latin1.bytes(KEY));
     }
 
     private static byte[][] put(Random random, String name, int most) {
         CommandBuilder command = of(random, name);
         for (int left = 1 + random.nextInt(most); left > 0; left--) {
             if (most > 10) {
-                command.arg(Draw.bytes("f" + random.nextInt(700)));
+                command.arg(Latin1.bytes("f" + random.nextInt(700)));
             } else {
                 command.element();
             }
@@ -63,7 +64,7 @@ final class HashGenerator implements CommandGenerator {
     private static CommandBuilder elements(CommandBuilder command, Random random, int most) {
         for (int left = 1 + random.nextInt(most); left > 0; left--) {
             if (most > 10) {
-                command.arg(Draw.bytes("f" + random.nextInt(700)));
+                command.arg(Latin1.bytes("f" + random.nextInt(700)));
             } else {
                 command.element();
             }
@@ -74,7 +75,7 @@ final class HashGenerator implements CommandGenerator {
     private static byte[][] draw(Random random) {
         if (Draw.oneIn(random, 3)) {
             // Without a count nothing is added by mischief: it could be a count that keeps a server busy for hours.
-            return new byte[][] {Draw.anyCase(random, "hrandfield"), Draw.bytes(KEY)};
+            return new byte[][] {Draw.anyCase(random, "hrandfield"), Latin1.bytes(KEY)};
         }
         return of(random, "hrandfield")
                 .arg(count(random))
@@ -86,7 +87,7 @@ final class HashGenerator implements CommandGenerator {
     static byte[] count(Random random) {
         return Draw.oneIn(random, 15)
                 ? Draw.of(random, "", "x", "1.5", "-9223372036854775808", "9223372036854775808", "9223372036854775807")
-                : Draw.bytes(Integer.toString(random.nextInt(60) - 20));
+                : Latin1.bytes(Integer.toString(random.nextInt(60) - 20));
     }
 
     private static byte[][] scan(Random random) {
@@ -99,7 +100,7 @@ final class HashGenerator implements CommandGenerator {
                 Draw.oneIn(random, 5)
                         ? Draw.of(
                                 random, "x", "-1", "+0", "", "1 ", " 1", "18446744073709551615", "18446744073709551616")
-                        : Draw.bytes("0"));
+                        : Latin1.bytes("0"));
         if (Draw.oneIn(random, 3)) {
             command.word("match").arg(Draw.of(random, "*", "w*", "[0-9]", "?1", "f?", "nothing"));
         }

@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
 import java.util.Random;
 
 /**
@@ -43,7 +44,7 @@ final class HyperLogLogGenerator implements CommandGenerator {
     private static byte[][] add(Random random, int count, int elements) {
         CommandBuilder add = CommandBuilder.of(random, "pfadd").arg(key(random));
         for (int left = count; left > 0; left--) {
-            add.arg(Draw.oneIn(random, 10) ? Draw.value(random) : Draw.bytes("e" + random.nextInt(elements)));
+            add.arg(Draw.oneIn(random, 10) ? Draw.value(random) : Latin1.bytes("e" + random.nextInt(elements)));
         }
         return add.build();
     }
@@ -53,7 +54,7 @@ final class HyperLogLogGenerator implements CommandGenerator {
         int offset = random.nextInt(8) + 5;
         byte[] part = Draw.binary(random, 1 + random.nextInt(16 - offset));
         return CommandBuilder.of(random, "setrange")
-                .arg(key(random), Draw.bytes(Integer.toString(offset)), part)
+                .arg(key(random), Latin1.bytes(Integer.toString(offset)), part)
                 .build();
     }
 }

@@ -2,6 +2,7 @@ package io.cairn.server.differential;
 
 import io.cairn.server.command.Numbers;
 import io.cairn.snapshot.rdb.Crc64;
+import io.cairn.testing.Latin1;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Locale;
@@ -94,8 +95,9 @@ final class KeyGenerator implements CommandGenerator {
         boolean seconds = random.nextBoolean();
         boolean absolute = random.nextBoolean();
         long far = (absolute ? 4_000_000_000L : 100_000L) + 10_000L * random.nextInt(5);
-        byte[] time =
-                Draw.oneIn(random, 5) ? Draw.timeToLive(random) : Draw.bytes(Long.toString(seconds ? far : far * 1000));
+        byte[] time = Draw.oneIn(random, 5)
+                ? Draw.timeToLive(random)
+                : Latin1.bytes(Long.toString(seconds ? far : far * 1000));
         CommandBuilder expire = of(random, (seconds ? "" : "p") + "expire" + (absolute ? "at" : ""))
                 .key()
                 .arg(time);
@@ -106,7 +108,7 @@ final class KeyGenerator implements CommandGenerator {
     }
 
     private static byte[][] scan(Random random) {
-        CommandBuilder scan = of(random, "scan").arg(Draw.oneIn(random, 4) ? Draw.integer(random) : Draw.bytes("0"));
+        CommandBuilder scan = of(random, "scan").arg(Draw.oneIn(random, 4) ? Draw.integer(random) : Latin1.bytes("0"));
         if (Draw.oneIn(random, 2)) {
             scan.word("count").arg(Draw.integer(random));
         }
@@ -130,7 +132,7 @@ final class KeyGenerator implements CommandGenerator {
         CommandBuilder sort =
                 of(random, readOnly ? "sort_ro" : "sort").key().maybe(3, "desc").maybe(8, "asc");
         switch (random.nextInt(7)) {
-            case 0 -> sort.word("by").arg(Draw.bytes("nosort"));
+            case 0 -> sort.word("by").arg(Latin1.bytes("nosort"));
             case 1 -> sort.word("by").arg(Draw.of(random, "key:*", "*", "key:*->w1", "nothing:*"));
             case 2 -> sort.word("limit").arg(Draw.index(random), Draw.index(random));
             case 3 -> sort.word("alpha").word("limit").arg(Draw.index(random), Draw.index(random));
@@ -153,7 +155,7 @@ final class KeyGenerator implements CommandGenerator {
     private static byte[][] longList(Random random, byte[] list) {
         CommandBuilder push = of(random, "rpush").arg(list);
         for (int i = random.nextInt(60); i >= 0; i--) {
-            push.arg(Draw.bytes(Integer.toString(random.nextInt(100))));
+            push.arg(Latin1.bytes(Integer.toString(random.nextInt(100))));
         }
         return push.build();
     }
@@ -190,7 +192,7 @@ final class KeyGenerator implements CommandGenerator {
         // Cairn refuses a relative TTL that overflows, whereas Redis deletes the key.
         boolean isAbsolute = Answers.text(args).toLowerCase(Locale.ROOT).contains("\"absttl\"");
         if (!isAbsolute && Numbers.parseLongOr(args[2], 0) > Long.MAX_VALUE / 2) {
-            args[2] = Draw.bytes("100000000");
+            args[2] = Latin1.bytes("100000000");
         }
         return args;
     }

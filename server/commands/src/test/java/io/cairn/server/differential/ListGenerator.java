@@ -1,6 +1,7 @@
 package io.cairn.server.differential;
 
 import io.cairn.server.command.Numbers;
+import io.cairn.testing.Latin1;
 import java.util.Random;
 
 /**
@@ -58,11 +59,11 @@ final class ListGenerator implements CommandGenerator {
     private static byte[] intIndex(Random random) {
         byte[] index = Draw.index(random);
         long value = Numbers.parseLongOr(index, 0);
-        return value == (int) value ? index : Draw.bytes(Integer.toString(Integer.MAX_VALUE));
+        return value == (int) value ? index : Latin1.bytes(Integer.toString(Integer.MAX_VALUE));
     }
 
     private static byte[] count(Random random) {
-        return Draw.oneIn(random, 10) ? Draw.integer(random) : Draw.bytes(Integer.toString(random.nextInt(7) - 3));
+        return Draw.oneIn(random, 10) ? Draw.integer(random) : Latin1.bytes(Integer.toString(random.nextInt(7) - 3));
     }
 
     private static byte[][] push(Random random, String name) {
@@ -95,7 +96,7 @@ final class ListGenerator implements CommandGenerator {
         int ends = random.nextInt(3);
         return of(random, "ltrim")
                 .key()
-                .arg(Draw.bytes(Integer.toString(ends)), Draw.bytes(Integer.toString(-1 - random.nextInt(3))))
+                .arg(Latin1.bytes(Integer.toString(ends)), Latin1.bytes(Integer.toString(-1 - random.nextInt(3))))
                 .build();
     }
 
@@ -115,7 +116,7 @@ final class ListGenerator implements CommandGenerator {
     private static byte[][] popFirst(Random random) {
         int keys = 1 + random.nextInt(3);
         CommandBuilder pop = of(random, "lmpop")
-                .arg(Draw.oneIn(random, 12) ? Draw.index(random) : Draw.bytes(Integer.toString(keys)))
+                .arg(Draw.oneIn(random, 12) ? Draw.index(random) : Latin1.bytes(Integer.toString(keys)))
                 .keys(keys, keys)
                 .word(side(random, "left", "right"));
         if (Draw.oneIn(random, 2)) {

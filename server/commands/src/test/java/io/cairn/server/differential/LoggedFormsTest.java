@@ -7,6 +7,7 @@ import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Doubles;
 import io.cairn.server.command.Flag;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -90,7 +91,7 @@ final class LoggedFormsTest {
     }
 
     private static void call(Node node, String command) {
-        node.call(Stream.of(command.split(" ")).map(Draw::bytes).toArray(byte[][]::new));
+        node.call(Stream.of(command.split(" ")).map(Latin1::bytes).toArray(byte[][]::new));
     }
 
     /** What frames a unit, and keys that had expired and are deleted before. */

@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
 import java.util.Random;
 
 /**
@@ -29,7 +30,7 @@ public record NewerGenerator(boolean expireFields, boolean nameMessages) impleme
             case 15, 16, 17, 18 -> expireFields ? expire(random) : deleteEntries(random);
             case 19 -> fields(random, hash(random, "hpersist"), false).build();
             case 20, 21 ->
-                hash(random, "hincrbyfloat").element().arg(Draw.bytes("1.5")).whole();
+                hash(random, "hincrbyfloat").element().arg(Latin1.bytes("1.5")).whole();
             case 22, 23 -> deleteEntries(random);
             case 24 -> trim(random);
             case 25 ->
@@ -47,7 +48,7 @@ public record NewerGenerator(boolean expireFields, boolean nameMessages) impleme
     }
 
     private static CommandBuilder hash(Random random, String name) {
-        return Draw.oneIn(random, 3) ? of(random, name).key() : of(random, name).arg(Draw.bytes("hash"));
+        return Draw.oneIn(random, 3) ? of(random, name).key() : of(random, name).arg(Latin1.bytes("hash"));
     }
 
     /** Far away, in the past, or within a moment. */
@@ -82,7 +83,7 @@ public record NewerGenerator(boolean expireFields, boolean nameMessages) impleme
 
     private static byte[][] setSeveral(Random random) {
         int keys = 1 + random.nextInt(3);
-        CommandBuilder set = of(random, "msetex").arg(Draw.bytes(Integer.toString(keys)));
+        CommandBuilder set = of(random, "msetex").arg(Latin1.bytes(Integer.toString(keys)));
         for (int i = 0; i < keys; i++) {
             set.key().value();
         }
@@ -99,7 +100,7 @@ public record NewerGenerator(boolean expireFields, boolean nameMessages) impleme
 
     private static CommandBuilder fields(Random random, CommandBuilder command, boolean withValues) {
         int count = 1 + random.nextInt(4);
-        command.word("fields").arg(Draw.bytes(Integer.toString(count)));
+        command.word("fields").arg(Latin1.bytes(Integer.toString(count)));
         for (int i = 0; i < count; i++) {
             command.element();
             if (withValues) {
@@ -143,7 +144,7 @@ public record NewerGenerator(boolean expireFields, boolean nameMessages) impleme
     }
 
     private static byte[] entry(Random random) {
-        return Draw.bytes(1 + random.nextInt(40) + "-" + random.nextInt(3));
+        return Latin1.bytes(1 + random.nextInt(40) + "-" + random.nextInt(3));
     }
 
     private static byte[][] deleteEntries(Random random) {
@@ -151,7 +152,7 @@ public record NewerGenerator(boolean expireFields, boolean nameMessages) impleme
                 ? of(random, "xdelex").key()
                 : of(random, "xackdel").key().arg(Draw.of(random, "g", "g", "g2"));
         int count = 1 + random.nextInt(4);
-        references(random, delete).word("ids").arg(Draw.bytes(Integer.toString(count)));
+        references(random, delete).word("ids").arg(Latin1.bytes(Integer.toString(count)));
         for (int i = 0; i < count; i++) {
             delete.arg(entry(random));
         }
@@ -175,7 +176,7 @@ public record NewerGenerator(boolean expireFields, boolean nameMessages) impleme
         if (Draw.oneIn(random, 3)) {
             add.word("maxlen").maybe(2, "~").arg(Draw.of(random, "1", "5", "10"));
         }
-        add.arg(onlyOnce ? Draw.bytes("*") : entry(random));
+        add.arg(onlyOnce ? Latin1.bytes("*") : entry(random));
         return add.element().value().build();
     }
 }

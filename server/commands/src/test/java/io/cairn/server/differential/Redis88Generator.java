@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
 import java.util.Random;
 import java.util.stream.Stream;
 
@@ -24,12 +25,12 @@ public final class Redis88Generator implements CommandGenerator {
 
     private static byte[][] words(Random random, String command) {
         return Stream.of(command.split(" "))
-                .map(word -> word.equals("ID") ? id(random) : Draw.bytes(word))
+                .map(word -> word.equals("ID") ? id(random) : Latin1.bytes(word))
                 .toArray(byte[][]::new);
     }
 
     private static byte[] id(Random random) {
-        return Draw.bytes(1 + random.nextInt(12) + "-1");
+        return Latin1.bytes(1 + random.nextInt(12) + "-1");
     }
 
     private static String other(Random random) {
@@ -64,7 +65,7 @@ public final class Redis88Generator implements CommandGenerator {
                 .arg(Draw.of(random, "silent", "SILENT", "fail", "FAIL", "fatal", "other"))
                 .maybe(8, "force");
         int count = 1 + random.nextInt(3);
-        nack.word("ids").arg(Draw.oneIn(random, 20) ? Draw.integer(random) : Draw.bytes(Integer.toString(count)));
+        nack.word("ids").arg(Draw.oneIn(random, 20) ? Draw.integer(random) : Latin1.bytes(Integer.toString(count)));
         for (int i = 0; i < count; i++) {
             nack.arg(id(random));
         }
@@ -101,7 +102,7 @@ public final class Redis88Generator implements CommandGenerator {
         if (name.endsWith("store")) {
             command.arg(Draw.of(random, "result", "z1"));
         }
-        command.arg(Draw.bytes("2"), Draw.of(random, "z0", "z1", "none"), Draw.of(random, "z0", "z1", "plain"));
+        command.arg(Latin1.bytes("2"), Draw.of(random, "z0", "z1", "none"), Draw.of(random, "z0", "z1", "plain"));
         if (Draw.oneIn(random, 2)) {
             command.word("weights").arg(Draw.of(random, "2", "0.5", "inf", "0"), Draw.of(random, "3", "-inf", "-1"));
         }

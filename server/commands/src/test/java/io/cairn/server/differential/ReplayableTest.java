@@ -12,6 +12,7 @@ import io.cairn.engine.types.StoredValues;
 import io.cairn.server.command.Reply;
 import io.cairn.snapshot.digest.KeyDigest;
 import io.cairn.snapshot.digest.KeyDigests;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -56,7 +57,7 @@ final class ReplayableTest {
                     clock.addAndGet(1L << random.nextInt(18));
                 }
                 if (Draw.oneIn(random, 10)
-                        && primary.run(Draw.bytes("dump"), Draw.key(random)) instanceof Reply.Bulk dump) {
+                        && primary.run(Latin1.bytes("dump"), Draw.key(random)) instanceof Reply.Bulk dump) {
                     extreme.dumped(Arrays.copyOfRange(dump.bytes(), dump.from(), dump.to()), random);
                 }
                 boolean usual = random.nextBoolean();

@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
 import java.util.Random;
 
 /**
@@ -36,7 +37,7 @@ final class SetGenerator implements CommandGenerator {
             case 31 -> sources(of(random, "sunionstore"), random).build();
             case 32 -> sources(of(random, "sdiffstore"), random).build();
             case 33 ->
-                members(of(random, "sadd").arg(Draw.bytes("z".repeat(64 + random.nextInt(2)))), random, 2)
+                members(of(random, "sadd").arg(Latin1.bytes("z".repeat(64 + random.nextInt(2)))), random, 2)
                         .build();
             default -> CommandBuilder.of(random, "del").arg(key(random)).build();
         };
@@ -54,7 +55,7 @@ final class SetGenerator implements CommandGenerator {
         return switch (random.nextInt(4)) {
             case 0 -> Draw.value(random);
             case 1 -> Draw.word(random);
-            default -> Draw.bytes(Integer.toString(random.nextInt(50)));
+            default -> Latin1.bytes(Integer.toString(random.nextInt(50)));
         };
     }
 
@@ -67,7 +68,7 @@ final class SetGenerator implements CommandGenerator {
 
     private static CommandBuilder integers(CommandBuilder command, Random random, int most) {
         for (int left = 1 + random.nextInt(most); left > 0; left--) {
-            command.arg(Draw.bytes(Integer.toString(random.nextInt(2 * most) - most / 2)));
+            command.arg(Latin1.bytes(Integer.toString(random.nextInt(2 * most) - most / 2)));
         }
         return command;
     }
@@ -82,12 +83,12 @@ final class SetGenerator implements CommandGenerator {
     private static byte[][] count(Random random) {
         int keys = 1 + random.nextInt(3);
         CommandBuilder command = CommandBuilder.of(random, "sintercard")
-                .arg(Draw.oneIn(random, 12) ? Draw.index(random) : Draw.bytes(Integer.toString(keys)));
+                .arg(Draw.oneIn(random, 12) ? Draw.index(random) : Latin1.bytes(Integer.toString(keys)));
         for (int i = 0; i < keys; i++) {
             command.arg(key(random));
         }
         if (Draw.oneIn(random, 2)) {
-            command.word("limit").arg(Draw.oneIn(random, 4) ? Draw.index(random) : Draw.bytes("3"));
+            command.word("limit").arg(Draw.oneIn(random, 4) ? Draw.index(random) : Latin1.bytes("3"));
         }
         return command.build();
     }

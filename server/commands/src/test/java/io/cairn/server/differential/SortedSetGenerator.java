@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 
@@ -11,7 +12,7 @@ import java.util.Random;
  * <p><i>Thread-safe.</i>
  */
 final class SortedSetGenerator implements CommandGenerator {
-    private static final byte[] EQUAL_SCORES = Draw.bytes("equal scores");
+    private static final byte[] EQUAL_SCORES = Latin1.bytes("equal scores");
 
     @Override
     public byte[][] next(Random random) {
@@ -71,11 +72,11 @@ final class SortedSetGenerator implements CommandGenerator {
 
     private static byte[] bound(Random random) {
         byte[] score = Draw.oneIn(random, 4) ? Draw.of(random, "-inf", "+inf", "") : score(random);
-        return Draw.oneIn(random, 4) ? Draw.bytes("(" + new String(score, StandardCharsets.ISO_8859_1)) : score;
+        return Draw.oneIn(random, 4) ? Latin1.bytes("(" + new String(score, StandardCharsets.ISO_8859_1)) : score;
     }
 
     private static byte[] small(Random random) {
-        return Draw.oneIn(random, 10) ? Draw.integer(random) : Draw.bytes(Integer.toString(random.nextInt(6) - 3));
+        return Draw.oneIn(random, 10) ? Draw.integer(random) : Latin1.bytes(Integer.toString(random.nextInt(6) - 3));
     }
 
     private static byte[][] add(Random random) {
@@ -147,7 +148,7 @@ final class SortedSetGenerator implements CommandGenerator {
     private static byte[][] popFirst(Random random) {
         int keys = 1 + random.nextInt(3);
         CommandBuilder pop = of(random, "zmpop")
-                .arg(Draw.oneIn(random, 12) ? Draw.index(random) : Draw.bytes(Integer.toString(keys)))
+                .arg(Draw.oneIn(random, 12) ? Draw.index(random) : Latin1.bytes(Integer.toString(keys)))
                 .keys(keys, keys)
                 .word(Draw.oneIn(random, 20) ? "middle" : random.nextBoolean() ? "min" : "max");
         if (Draw.oneIn(random, 2)) {
@@ -158,7 +159,7 @@ final class SortedSetGenerator implements CommandGenerator {
 
     private static byte[][] algebra(Random random, CommandBuilder command, boolean weighs, boolean withScores) {
         int keys = 1 + random.nextInt(3);
-        command.arg(Draw.oneIn(random, 12) ? Draw.index(random) : Draw.bytes(Integer.toString(keys)))
+        command.arg(Draw.oneIn(random, 12) ? Draw.index(random) : Latin1.bytes(Integer.toString(keys)))
                 .keys(keys, keys);
         if (weighs && Draw.oneIn(random, 3) || Draw.oneIn(random, 20)) {
             command.word("weights");
@@ -177,8 +178,9 @@ final class SortedSetGenerator implements CommandGenerator {
 
     private static byte[][] intersectionCount(Random random) {
         int keys = 1 + random.nextInt(3);
-        CommandBuilder count =
-                of(random, "zintercard").arg(Draw.bytes(Integer.toString(keys))).keys(keys, keys);
+        CommandBuilder count = of(random, "zintercard")
+                .arg(Latin1.bytes(Integer.toString(keys)))
+                .keys(keys, keys);
         if (Draw.oneIn(random, 2)) {
             count.word("limit").arg(small(random));
         }
@@ -199,7 +201,7 @@ final class SortedSetGenerator implements CommandGenerator {
 
     private static byte[][] scan(Random random) {
         CommandBuilder scan =
-                of(random, "zscan").key().arg(Draw.oneIn(random, 4) ? Draw.integer(random) : Draw.bytes("0"));
+                of(random, "zscan").key().arg(Draw.oneIn(random, 4) ? Draw.integer(random) : Latin1.bytes("0"));
         if (Draw.oneIn(random, 2)) {
             scan.word("count").arg(Draw.integer(random));
         }
@@ -216,7 +218,7 @@ final class SortedSetGenerator implements CommandGenerator {
             case 0, 1, 2 -> {
                 CommandBuilder add = of(random, "zadd").arg(EQUAL_SCORES);
                 for (int left = 1 + random.nextInt(Draw.oneIn(random, 10) ? 80 : 6); left > 0; left--) {
-                    add.arg(Draw.bytes("0"), Draw.oneIn(random, 3) ? Draw.value(random) : Draw.word(random));
+                    add.arg(Latin1.bytes("0"), Draw.oneIn(random, 3) ? Draw.value(random) : Draw.word(random));
                 }
                 yield add.build();
             }
@@ -257,11 +259,11 @@ final class SortedSetGenerator implements CommandGenerator {
 
     private static byte[] lexBound(Random random) {
         return switch (random.nextInt(12)) {
-            case 0, 1, 2 -> Draw.bytes("-");
-            case 3, 4, 5 -> Draw.bytes("+");
+            case 0, 1, 2 -> Latin1.bytes("-");
+            case 3, 4, 5 -> Latin1.bytes("+");
             case 6 -> Draw.of(random, "", "[", "(", "w1", "-x", "+1");
             default ->
-                Draw.bytes((random.nextBoolean() ? "[" : "(")
+                Latin1.bytes((random.nextBoolean() ? "[" : "(")
                         + new String(Draw.word(random), StandardCharsets.ISO_8859_1));
         };
     }

@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
 import java.util.Random;
 
 /**
@@ -82,12 +83,12 @@ final class StreamGenerator implements CommandGenerator {
             return Draw.of(random, STRANGE_IDS);
         }
         int millis = 1 + random.nextInt(Draw.oneIn(random, 3) ? 200 : 30);
-        return Draw.bytes(Draw.oneIn(random, 3) ? Integer.toString(millis) : millis + "-" + random.nextInt(3));
+        return Latin1.bytes(Draw.oneIn(random, 3) ? Integer.toString(millis) : millis + "-" + random.nextInt(3));
     }
 
     private static byte[] bound(Random random, String unbounded) {
         return switch (random.nextInt(6)) {
-            case 0, 1, 2 -> Draw.bytes(unbounded);
+            case 0, 1, 2 -> Latin1.bytes(unbounded);
             case 3 -> {
                 byte[] id = id(random);
                 byte[] excluded = new byte[id.length + 1];
@@ -114,8 +115,8 @@ final class StreamGenerator implements CommandGenerator {
         }
         switch (random.nextInt(8)) {
             // Not with a limit: how such an effect is told, only a replica takes it.
-            case 0 -> add.arg(Draw.bytes(trims ? "7-*" : "*"));
-            case 1, 2 -> add.arg(Draw.bytes((1 + random.nextInt(200)) + "-*"));
+            case 0 -> add.arg(Latin1.bytes(trims ? "7-*" : "*"));
+            case 1, 2 -> add.arg(Latin1.bytes((1 + random.nextInt(200)) + "-*"));
             default -> add.arg(id(random));
         }
         for (int left = 1 + random.nextInt(3); left > 0; left--) {
@@ -129,7 +130,7 @@ final class StreamGenerator implements CommandGenerator {
         command.word(byLength ? "maxlen" : "minid");
         boolean about = Draw.oneIn(random, 3);
         if (about || Draw.oneIn(random, 2)) {
-            command.arg(Draw.bytes(about ? "~" : "="));
+            command.arg(Latin1.bytes(about ? "~" : "="));
         }
         command.arg(byLength ? length(random) : id(random));
         if (Draw.oneIn(random, about ? 2 : 20)) {
@@ -139,7 +140,7 @@ final class StreamGenerator implements CommandGenerator {
     }
 
     private static byte[] length(Random random) {
-        return Draw.oneIn(random, 20) ? Draw.integer(random) : Draw.bytes(Integer.toString(random.nextInt(9)));
+        return Draw.oneIn(random, 20) ? Draw.integer(random) : Latin1.bytes(Integer.toString(random.nextInt(9)));
     }
 
     private static void count(Random random, CommandBuilder command) {
@@ -193,19 +194,19 @@ final class StreamGenerator implements CommandGenerator {
         read.word("streams").keys(streams, streams);
         for (int left = streams; left > 0; left--) {
             boolean special = Draw.oneIn(random, usual.equals(">") ? 2 : 8);
-            read.arg(special ? Draw.bytes(Draw.oneIn(random, 9) ? rare : usual) : history(random));
+            read.arg(special ? Latin1.bytes(Draw.oneIn(random, 9) ? rare : usual) : history(random));
         }
         return read.build();
     }
 
     private static byte[] history(Random random) {
-        return Draw.oneIn(random, 2) ? Draw.bytes("0") : id(random);
+        return Draw.oneIn(random, 2) ? Latin1.bytes("0") : id(random);
     }
 
     private static byte[] position(Random random) {
         return switch (random.nextInt(4)) {
-            case 0 -> Draw.bytes("$");
-            case 1, 2 -> Draw.bytes("0");
+            case 0 -> Latin1.bytes("$");
+            case 1, 2 -> Latin1.bytes("0");
             default -> id(random);
         };
     }

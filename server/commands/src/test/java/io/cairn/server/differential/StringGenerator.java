@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
 import java.util.Random;
 
 /**
@@ -42,7 +43,7 @@ final class StringGenerator implements CommandGenerator {
             case 26 -> large(random);
             case 27, 28 -> lcs(random);
             default ->
-                of(random, "set").arg(Draw.bytes("n"), Draw.number(random)).build();
+                of(random, "set").arg(Latin1.bytes("n"), Draw.number(random)).build();
         };
     }
 
@@ -76,8 +77,8 @@ final class StringGenerator implements CommandGenerator {
     private static byte[] at(Random random, int unitsPerSecond) {
         return switch (random.nextInt(5)) {
             case 0 -> Draw.integer(random);
-            case 1 -> Draw.bytes("12345");
-            default -> Draw.bytes(Long.toString(4_000_000_000L * unitsPerSecond + random.nextInt(1000)));
+            case 1 -> Latin1.bytes("12345");
+            default -> Latin1.bytes(Long.toString(4_000_000_000L * unitsPerSecond + random.nextInt(1000)));
         };
     }
 
@@ -116,27 +117,27 @@ final class StringGenerator implements CommandGenerator {
                         .build();
             case 2 ->
                 of(random, "setrange")
-                        .arg(key, Draw.bytes(Integer.toString(random.nextInt(100_000))))
+                        .arg(key, Latin1.bytes(Integer.toString(random.nextInt(100_000))))
                         .value()
                         .build();
             case 3 ->
                 of(random, "setrange")
                         .arg(
                                 key,
-                                Draw.bytes(Integer.toString(random.nextInt(100_000))),
+                                Latin1.bytes(Integer.toString(random.nextInt(100_000))),
                                 Draw.text(random, random.nextInt(20_000)))
                         .build();
             case 4, 5 ->
                 of(random, "getrange")
-                        .arg(key, Draw.bytes(Integer.toString(random.nextInt(90_000))))
-                        .arg(Draw.bytes(Integer.toString(random.nextInt(90_000))))
+                        .arg(key, Latin1.bytes(Integer.toString(random.nextInt(90_000))))
+                        .arg(Latin1.bytes(Integer.toString(random.nextInt(90_000))))
                         .build();
             case 6 -> of(random, "strlen").arg(key).build();
             case 7 ->
                 of(random, "getex")
                         .arg(key)
                         .word("ex")
-                        .arg(Draw.bytes("100000"))
+                        .arg(Latin1.bytes("100000"))
                         .build();
             default ->
                 of(random, "copy")

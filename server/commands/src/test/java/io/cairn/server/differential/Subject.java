@@ -1,5 +1,7 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
+
 /**
  * Something that answers commands: Cairn or a real server.
  *
@@ -19,7 +21,7 @@ public interface Subject extends AutoCloseable {
     default Object call(String... words) {
         byte[][] args = new byte[words.length][];
         for (int i = 0; i < words.length; i++) {
-            args[i] = Draw.bytes(words[i]);
+            args[i] = Latin1.bytes(words[i]);
         }
         return call(args);
     }

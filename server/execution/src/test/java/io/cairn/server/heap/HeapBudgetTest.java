@@ -232,7 +232,7 @@ class HeapBudgetTest {
         };
     }
 
-    private HeapShare stranger(Runnable dismissal) {
+    private HeapShare unauthenticated(Runnable dismissal) {
         return new HeapShare(heapBudget, new HeapShare.Owner() {
             @Override
             public boolean isUnauthenticated() {
@@ -252,7 +252,7 @@ class HeapBudgetTest {
         List<String> gone = new ArrayList<>();
         heapBudget.hold(new HeapShare(heapBudget, () -> gone.add("client")), 14 << 20);
         for (int i = 0; i < 10_000; i++) {
-            stranger(() -> gone.add("stranger")).holds(16 << 10);
+            unauthenticated(() -> gone.add("unauthenticated")).holds(16 << 10);
         }
         assertTrue(heapBudget.heldBytes() <= (14 << 20) + (4 << 20), "held " + heapBudget.heldBytes());
         assertFalse(gone.contains("client"));
@@ -262,14 +262,14 @@ class HeapBudgetTest {
     /** No client waits for anything; but none takes so long to log in. */
     @Test
     void unauthenticatedClientHasTenSecondsForARequest() {
-        HeapShare stranger = stranger(() -> {});
-        assertFalse(isStuckAfter(20, stranger));
-        stranger.isStuck(nowMillis, false, true);
+        HeapShare unauthenticated = unauthenticated(() -> {});
+        assertFalse(isStuckAfter(20, unauthenticated));
+        unauthenticated.isStuck(nowMillis, false, true);
         boolean isStuck = false;
         for (int i = 0; i < 11; i++) {
             nowMillis += 1000;
             assertFalse(isStuck);
-            isStuck = stranger.isStuck(nowMillis, false, true);
+            isStuck = unauthenticated.isStuck(nowMillis, false, true);
         }
         assertTrue(isStuck);
     }

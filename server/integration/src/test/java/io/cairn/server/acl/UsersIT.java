@@ -159,12 +159,12 @@ final class UsersIT {
     void unauthenticatedClientGainsAccessWhenThePasswordIsRemoved() throws IOException {
         try (RunningServer ours = RunningServer.inMemory("--requirepass", "secret");
                 RawClient operator = ours.connect();
-                RawClient stranger = ours.connect()) {
-            assertTrue(stranger.call("PING").startsWith("-NOAUTH "));
+                RawClient unauthenticated = ours.connect()) {
+            assertTrue(unauthenticated.call("PING").startsWith("-NOAUTH "));
             operator.call("AUTH", "secret");
             operator.call("CONFIG", "SET", "requirepass", "");
             String[] more = "DEL 1 2 3 4 5 6 7 8 9 10".split(" "); // than one may send before the login
-            assertEquals(":0\r\n", stranger.call(more));
+            assertEquals(":0\r\n", unauthenticated.call(more));
         }
     }
 

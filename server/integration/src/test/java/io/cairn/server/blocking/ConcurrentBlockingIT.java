@@ -74,7 +74,7 @@ final class ConcurrentBlockingIT {
             others.add(start(() -> consume(server, new Random(seed))));
         }
         long seed = random.nextLong();
-        FutureTask<Boolean> meddler = start(() -> meddle(server, new Random(seed)));
+        FutureTask<Boolean> unblocker = start(() -> unblockAndKillClients(server, new Random(seed)));
         int all = 0;
         for (FutureTask<Integer> producer : producers) {
             all += producer.get();
@@ -84,7 +84,7 @@ final class ConcurrentBlockingIT {
             other.get();
         }
         eaten.set(true);
-        meddler.get();
+        unblocker.get();
         check(server, all);
     }
 
@@ -198,8 +198,8 @@ final class ConcurrentBlockingIT {
         return count;
     }
 
-    /** Lets clients go that wait, and ends some. */
-    private boolean meddle(RunningServer server, Random random) throws IOException {
+    /** Unblocks blocked clients, and kills some of them. */
+    private boolean unblockAndKillClients(RunningServer server, Random random) throws IOException {
         try (RawClient wire = server.connect()) {
             while (!eaten.get()) {
                 Matcher waiting = CLIENT.matcher(wire.call("CLIENT", "LIST"));

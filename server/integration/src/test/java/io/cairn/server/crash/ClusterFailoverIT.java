@@ -80,7 +80,7 @@ class ClusterFailoverIT {
             cluster.kill(killed);
             cluster.await("the replica takes over", () -> cluster.isPrimary(next));
             cluster.start(killed);
-            cluster.awaitInStep();
+            cluster.awaitInSync();
             LOG.info("slot 0 went from={} to={} killed={} and is at {}", from, to, killed, cluster.owner(0));
         });
     }
@@ -93,7 +93,7 @@ class ClusterFailoverIT {
         run(programs, (cluster, round) -> failOver(cluster, round % 2 == 0));
     }
 
-    private void run(List<String> programs, Round story) throws Exception {
+    private void run(List<String> programs, Round scenario) throws Exception {
         try (ProcessCluster cluster = new ProcessCluster(path, TIMEOUT_MILLIS, programs)) {
             List<Thread> writers = new ArrayList<>();
             for (int i = 0; i < WRITERS; i++) {
@@ -103,7 +103,7 @@ class ClusterFailoverIT {
             writers.forEach(Thread::start);
             try {
                 for (int round = 0; round < ROUNDS; round++) {
-                    story.happen(cluster, round);
+                    scenario.happen(cluster, round);
                 }
             } finally {
                 isOver = true;
@@ -139,8 +139,8 @@ class ClusterFailoverIT {
         cluster.await(
                 "the old primary follows",
                 () -> cluster.ask(old, "INFO", "replication").contains("master_link_status:up"));
-        cluster.awaitInStep();
-        assertEquals(snapshots, cluster.snapshots(), () -> "snapshots" + cluster.story());
+        cluster.awaitInSync();
+        assertEquals(snapshots, cluster.snapshots(), () -> "snapshots" + cluster.logExcerpts());
     }
 
     /** Writes to the shard that fails over, and remembers what its replica has. */
@@ -174,7 +174,7 @@ class ClusterFailoverIT {
                 assertEquals(
                         key,
                         value instanceof byte[] bytes ? new String(bytes, StandardCharsets.US_ASCII) : value,
-                        () -> "confirmed and lost" + cluster.story());
+                        () -> "confirmed and lost" + cluster.logExcerpts());
             }
         }
     }

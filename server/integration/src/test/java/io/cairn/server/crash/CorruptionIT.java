@@ -96,7 +96,7 @@ final class CorruptionIT {
             String[] options = {"--dir", directory.toString(), "--replicaof", "127.0.0.1 " + primary.port()};
             try (RunningServer replica = RunningServer.start(options);
                     RespClient client = new RespClient(replica.port())) {
-                Await.awaitInStep(writer, client);
+                Await.awaitInSync(writer, client);
             }
             corrupt(directory, ".sst", values.get(500));
             try (RunningServer replica = RunningServer.start(options);
@@ -111,7 +111,7 @@ final class CorruptionIT {
 
                 client.succeed("REPLICAOF", "127.0.0.1", primary.port());
                 Await.awaitText("corrupt_files:0", () -> client.text("INFO", "persistence"));
-                Await.awaitInStep(writer, client);
+                Await.awaitInSync(writer, client);
                 assertEquals(values.get(500), client.text("GET", key(500)));
                 assertEquals("7", priority(client));
             }
@@ -130,7 +130,7 @@ final class CorruptionIT {
             String[] options = {"--dir", directory.toString(), "--replicaof", "127.0.0.1 " + primary.port()};
             try (RunningServer replica = RunningServer.start(options);
                     RespClient client = new RespClient(replica.port())) {
-                Await.awaitInStep(writer, client);
+                Await.awaitInSync(writer, client);
             }
             corrupt(directory, ".sst", values.get(500));
             try (RunningServer corrupt = RunningServer.start(options);
@@ -140,7 +140,7 @@ final class CorruptionIT {
                 assertTrue(String.valueOf(writer.call("FAILOVER")).contains("only replicas with corrupt data"));
                 try (RunningServer intact = RunningServer.start("--replicaof", "127.0.0.1 " + primary.port());
                         RespClient second = new RespClient(intact.port())) {
-                    Await.awaitInStep(writer, second);
+                    Await.awaitInSync(writer, second);
                     writer.succeed("SET", "last", "v");
                     assertEquals(2L, writer.succeed("WAIT", 2, 0));
                     writer.succeed("FAILOVER");
@@ -176,10 +176,10 @@ final class CorruptionIT {
             List<String> values;
             try (RunningServer replica = RunningServer.start(options);
                     RespClient client = new RespClient(replica.port())) {
-                Await.awaitInStep(writer, client);
+                Await.awaitInSync(writer, client);
                 awaitWrite(writer, key(0));
                 values = fill(writer);
-                Await.awaitInStep(writer, client);
+                Await.awaitInSync(writer, client);
             }
             corrupt(directory, ".sst", values.get(500));
             try (RunningServer replica = RunningServer.start(options);
@@ -189,7 +189,7 @@ final class CorruptionIT {
                         CorruptStoreException.class,
                         () -> Await.await("a flush fails", () -> {
                             awaitWrite(writer, key(0));
-                            Await.awaitInStep(writer, client);
+                            Await.awaitInSync(writer, client);
                             replica.context().keyspace().store().flush();
                             return false;
                         }));
@@ -199,7 +199,7 @@ final class CorruptionIT {
                 assertEquals("OK", client.text("REPLICAOF", "127.0.0.1", primary.port()));
                 Await.awaitInfo(client, "link_full_resyncs:1");
                 awaitWrite(writer, "later");
-                Await.awaitInStep(writer, client);
+                Await.awaitInSync(writer, client);
                 assertEquals(values.get(500), client.text("GET", key(500)));
                 assertEquals("v", client.text("GET", "later"));
                 assertNull(replica.context().failure());
@@ -228,7 +228,7 @@ final class CorruptionIT {
             awaitWrite(writer, "foo");
             String value = text(200);
             writer.succeed("SET", "foo", value);
-            Await.awaitInStep(writer, client);
+            Await.awaitInSync(writer, client);
             replica.context().keyspace().store().flush();
             corrupt(replica.directory(), ".sst", value);
             Await.await("a scrub starts", () -> !(client.call("SCRUB") instanceof RespClient.Failure));
@@ -237,7 +237,7 @@ final class CorruptionIT {
             client.succeed("CLUSTER", "REPLICATE", id);
             Await.awaitInfo(client, "corrupt_files:0");
             awaitWrite(writer, "later");
-            Await.awaitInStep(writer, client);
+            Await.awaitInSync(writer, client);
             client.succeed("READONLY");
             assertEquals(value, client.text("GET", "foo"));
         }

@@ -99,11 +99,12 @@ final class Drill implements AutoCloseable {
         }
         writeAlone(old);
         isActive = false;
-        trio.awaitInStep();
+        trio.awaitInSync();
         long gapMillis = current.millis.get();
         (kills ? killedMillis : frozenMillis).add(gapMillis);
         LOG.info("trio={} killed={} gap_millis={} confirmed={}", trio, kills, gapMillis, confirmed.size());
-        assertEquals(snapshots, trio.snapshots(false), () -> "snapshots that Cairns took of " + trio + trio.story());
+        assertEquals(
+                snapshots, trio.snapshots(false), () -> "snapshots that Cairns took of " + trio + trio.logExcerpts());
     }
 
     /** The old primary takes writes until a Sentinel tells it that it is none any more. */
@@ -151,7 +152,7 @@ final class Drill implements AutoCloseable {
     /** Ends the writers, and requires that all nodes have the same data, with everything that was confirmed. */
     void finish() throws IOException, InterruptedException {
         endWriters();
-        trio.awaitInStep();
+        trio.awaitInSync();
         assertTrue(confirmed.size() > killedMillis.size(), "writes are confirmed");
         @Nullable Object keys = null;
         for (int port : trio.ports()) {

@@ -1,6 +1,6 @@
 package io.cairn.server.crash;
 
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Differential;
@@ -101,7 +101,7 @@ final class EqualitiesIT {
     private static void sameOnReplicas(Differential differential, Subject primary, Subject... replicas)
             throws IOException {
         for (Subject replica : replicas) {
-            awaitInStep(() -> primary.info("replication"), () -> replica.info("replication"));
+            awaitInSync(() -> primary.info("replication"), () -> replica.info("replication"));
             differential.compareReplica(replica);
         }
     }

@@ -92,14 +92,14 @@ final class FollowedPeersIT {
                     .start();
             awaitServer(port);
             try (RespClient replica = new RespClient(port)) {
-                Await.awaitInStep(() -> theirs.info("replication"), () -> replica.info("replication"));
+                Await.awaitInSync(() -> theirs.info("replication"), () -> replica.info("replication"));
                 Archived.awaitBase(replica);
                 load.run(theirs, COMMANDS);
                 fieldsExpire = Keys.fieldsExpire(theirs);
                 before = Keys.of(theirs, fieldsExpire).lasting();
                 theirs.call("FLUSHALL");
                 theirs.call("SET", "late", "1");
-                Await.awaitInStep(() -> theirs.info("replication"), () -> replica.info("replication"));
+                Await.awaitInSync(() -> theirs.info("replication"), () -> replica.info("replication"));
                 Archived.awaitArchived(replica);
             } finally {
                 ours.destroyForcibly().waitFor();

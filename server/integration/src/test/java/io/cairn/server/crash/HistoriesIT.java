@@ -1,6 +1,6 @@
 package io.cairn.server.crash;
 
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -70,7 +70,7 @@ class HistoriesIT {
             String id = field(ofOther, "master_replid");
             String offset = field(ofOther, "master_repl_offset");
             follow(ofOther, one.port());
-            awaitInStep(ofOne, ofOther);
+            awaitInSync(ofOne, ofOther);
             assertEquals("of one ", ofOther.text("GET", "key"));
             assertEquals("1 full, 0 partial", synchronizations(ofOne));
             String next = Long.toString(Long.parseLong(offset) + 1);
@@ -93,7 +93,7 @@ class HistoriesIT {
                     RespClient client = primary.connect()) {
                 client.succeed("SET", "key", "0");
                 follow(replica, primary.port());
-                awaitInStep(client, replica);
+                awaitInSync(client, replica);
                 primary.terminate();
             }
             String former = "";
@@ -109,7 +109,7 @@ class HistoriesIT {
             try (ServerChild primary = start("data");
                     RespClient client = primary.connect()) {
                 follow(replica, primary.port());
-                awaitInStep(client, replica);
+                awaitInSync(client, replica);
                 assertEquals("3", replica.text("GET", "key"));
                 assertEquals("0 full, 1 partial", synchronizations(client));
             }
@@ -125,7 +125,7 @@ class HistoriesIT {
             try (ServerChild node = start("data");
                     RespClient client = node.connect()) {
                 follow(client, redis.port());
-                awaitInStep(primary, client);
+                awaitInSync(primary, client);
                 client.succeed("REPLICAOF", "NO", "ONE");
                 node.kill();
             }
@@ -134,7 +134,7 @@ class HistoriesIT {
             try (ServerChild node = start("data");
                     RespClient client = node.connect()) {
                 follow(client, redis.port());
-                awaitInStep(primary, client);
+                awaitInSync(primary, client);
                 assertEquals("1", client.text("GET", "key"));
                 assertEquals("1 full, 1 partial", synchronizations(primary));
             }
@@ -150,9 +150,9 @@ class HistoriesIT {
                     RespClient client = primary.connect()) {
                 client.succeed("SET", "key", "0");
                 follow(other, primary.port());
-                awaitInStep(client, other);
+                awaitInSync(client, other);
                 client.succeed("SET", "key", "1");
-                awaitInStep(client, other);
+                awaitInSync(client, other);
                 primary.kill();
             }
             other.succeed("REPLICAOF", "NO", "ONE");
@@ -161,7 +161,7 @@ class HistoriesIT {
             try (ServerChild back = start("data");
                     RespClient client = back.connect()) {
                 follow(client, redis.port());
-                awaitInStep(other, client);
+                awaitInSync(other, client);
                 assertEquals("2", client.text("GET", "key"));
                 assertEquals("0 full, 1 partial", synchronizations(other));
             }

@@ -1,8 +1,8 @@
 package io.cairn.server.crash;
 
 import io.cairn.server.differential.Answers;
-import io.cairn.server.differential.Draw;
 import io.cairn.server.differential.Subject;
+import io.cairn.testing.Latin1;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,7 @@ record Keys(Map<String, Object> values) {
             server.call("SELECT", Integer.toString(db));
             for (Object key : (List<?>) server.call("KEYS", "*")) {
                 String name = ((String) key).substring(1);
-                values.put(db + " " + name, value(server, Draw.bytes(name), fieldsExpire));
+                values.put(db + " " + name, value(server, Latin1.bytes(name), fieldsExpire));
             }
         }
         server.call("SELECT", "0");
@@ -83,21 +83,21 @@ record Keys(Map<String, Object> values) {
     }
 
     private static Object value(Subject server, byte[] key, boolean fieldsExpire) {
-        String type = (String) server.call(Draw.bytes("TYPE"), key);
+        String type = (String) server.call(Latin1.bytes("TYPE"), key);
         Object value = switch (type) {
-            case "+string" -> server.call(Draw.bytes("GET"), key);
+            case "+string" -> server.call(Latin1.bytes("GET"), key);
             case "+list" -> call(server, key, "LRANGE", "0", "-1");
             case "+set" -> Answers.sorted(call(server, key, "SMEMBERS"));
             case "+hash" -> fields(server, key, fieldsExpire);
             case "+zset" -> Answers.numericScores((List<?>) call(server, key, "ZRANGE", "0", "-1", "WITHSCORES"));
             case "+stream" ->
                 Answers.portable(Answers.timeless(server.call(
-                        Draw.bytes("XINFO"),
-                        Draw.bytes("STREAM"),
+                        Latin1.bytes("XINFO"),
+                        Latin1.bytes("STREAM"),
                         key,
-                        Draw.bytes("FULL"),
-                        Draw.bytes("COUNT"),
-                        Draw.bytes("0"))));
+                        Latin1.bytes("FULL"),
+                        Latin1.bytes("COUNT"),
+                        Latin1.bytes("0"))));
             default -> type;
         };
         return List.of(type, value, call(server, key, "PEXPIRETIME"));
@@ -122,10 +122,10 @@ record Keys(Map<String, Object> values) {
 
     private static Object call(Subject server, byte[] key, String name, String... more) {
         byte[][] args = new byte[2 + more.length][];
-        args[0] = Draw.bytes(name);
+        args[0] = Latin1.bytes(name);
         args[1] = key;
         for (int i = 0; i < more.length; i++) {
-            args[2 + i] = Draw.bytes(more[i]);
+            args[2 + i] = Latin1.bytes(more[i]);
         }
         return server.call(args);
     }

@@ -44,7 +44,7 @@ class LargeMoveCrashIT {
     Path path;
 
     private interface Fault {
-        void strike() throws IOException;
+        void inject() throws IOException;
     }
 
     private static void fill(RespClient client) throws IOException {
@@ -91,7 +91,7 @@ class LargeMoveCrashIT {
                 }
             });
             cluster.await("a part has arrived", () -> arrived(cluster) != others);
-            fault.strike();
+            fault.inject();
             hasStruck.set(true);
             return reply.join();
         }

@@ -300,9 +300,9 @@ class LogIT {
 
                 notices.clear();
                 client.succeed("REPLICAOF", "127.0.0.1", other.port());
-                Await.awaitInStep(primary, client);
+                Await.awaitInSync(primary, client);
                 List<String> replicated = write(primary, "replicated", 2);
-                Await.awaitInStep(primary, client);
+                Await.awaitInSync(primary, client);
                 assertEquals(replicated, drain(follower));
                 assertLinesMatch(List.of("a full resync or a rollback replaced the WAL .*"), notices);
             }

@@ -1,7 +1,7 @@
 package io.cairn.server.crash;
 
 import static io.cairn.testing.peer.Await.await;
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 import static io.cairn.testing.server.DiskCache.CAPACITY;
 import static io.cairn.testing.server.DiskCache.LIMIT;
 import static io.cairn.testing.server.DiskCache.directives;
@@ -77,7 +77,7 @@ final class MaxDiskCrashIT {
             await("the replica counts", () -> first.tryFill("probe", 1).equals("OK"));
             first.fill("a", 3 * CAPACITY);
             first.assertFull();
-            awaitInStep(first.client(), second.client());
+            awaitInSync(first.client(), second.client());
             CommandRun.of("check-replicas", "--timeout", 180, "-p", primary.port())
                     .exited(0);
             assertTrue(second.awaitSize() > LIMIT * 0.9);

@@ -1,7 +1,7 @@
 package io.cairn.server.crash;
 
 import static io.cairn.testing.peer.Await.await;
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -169,7 +169,7 @@ final class PeersUnderLoadIT {
             boolean fieldsExpire = Keys.fieldsExpire(primary) && Keys.fieldsExpire(replica);
             String[] last = {""};
             await(() -> "the same data\n" + last[0] + "\n" + replica.info("replication"), () -> {
-                awaitInStep(() -> primary.info("replication"), () -> replica.info("replication"));
+                awaitInSync(() -> primary.info("replication"), () -> replica.info("replication"));
                 last[0] = difference(Keys.of(primary, fieldsExpire), Keys.of(replica, fieldsExpire), load);
                 return last[0].isEmpty(); // what expires meanwhile is gone from both soon
             });

@@ -78,7 +78,7 @@ final class ProcessCluster implements AutoCloseable {
                 node.succeed("CLUSTER", "REPLICATE", ids.get(i - PRIMARIES));
             }
         }
-        awaitInStep();
+        awaitInSync();
     }
 
     /** Starts a node, again if it was killed. */
@@ -159,7 +159,7 @@ final class ProcessCluster implements AutoCloseable {
 
     /** Waits for it; the messages of the nodes say why it did not come. */
     void await(String what, Await.Condition condition) throws IOException {
-        Await.await(() -> what + story(), condition);
+        Await.await(() -> what + logExcerpts(), condition);
     }
 
     /** Waits until all nodes know each other, and find that the cluster serves. */
@@ -174,7 +174,7 @@ final class ProcessCluster implements AutoCloseable {
     }
 
     /** Waits until there are three primaries, and the others follow them and have what they have. */
-    void awaitInStep() throws IOException, InterruptedException {
+    void awaitInSync() throws IOException, InterruptedException {
         awaitWell();
         await("replicas are in step", () -> {
             int inStep = 0;
@@ -209,7 +209,7 @@ final class ProcessCluster implements AutoCloseable {
                     .waitFor();
         }
         if (status != 0) {
-            throw new AssertionError(String.join(" ", command) + "\n" + Files.readString(output) + story());
+            throw new AssertionError(String.join(" ", command) + "\n" + Files.readString(output) + logExcerpts());
         }
     }
 
@@ -323,7 +323,7 @@ final class ProcessCluster implements AutoCloseable {
     }
 
     /** What the nodes said, for a failure's message. */
-    String story() {
+    String logExcerpts() {
         try {
             return "\n" + String.join("\n", messages());
         } catch (IOException e) {

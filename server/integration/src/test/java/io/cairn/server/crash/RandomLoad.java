@@ -7,6 +7,7 @@ import io.cairn.server.differential.Families;
 import io.cairn.server.differential.NewerGenerator;
 import io.cairn.server.differential.Scripted;
 import io.cairn.server.differential.Subject;
+import io.cairn.testing.Latin1;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -113,7 +114,7 @@ final class RandomLoad {
     private void send(Subject server, String... words) {
         byte[][] args = new byte[words.length][];
         for (int i = 0; i < words.length; i++) {
-            args[i] = Draw.bytes(words[i]);
+            args[i] = Latin1.bytes(words[i]);
         }
         send(server, args);
     }
@@ -134,7 +135,7 @@ final class RandomLoad {
     String about(String key) {
         List<String> lines = history.stream()
                 .filter(line ->
-                        line.contains(Answers.text(Draw.bytes(key))) || line.matches("\"(SELECT|SWAPDB|FLUSH).*"))
+                        line.contains(Answers.text(Latin1.bytes(key))) || line.matches("\"(SELECT|SWAPDB|FLUSH).*"))
                 .toList();
         return String.join("\n  ", lines.subList(Math.max(0, lines.size() - SHOWN), lines.size()));
     }

@@ -1,7 +1,7 @@
 package io.cairn.server.crash;
 
 import static io.cairn.testing.peer.Await.await;
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -79,7 +79,7 @@ class ReplicaCrashIT {
                     RespClient reads = replica.connect()) {
                 requireWhole(replica, synced);
                 writer.write(writes, 50);
-                awaitInStep(writes, reads);
+                awaitInSync(writes, reads);
                 replica.kill();
             }
             // Once more from the same offset: what is on disk is enough to continue.
@@ -88,7 +88,7 @@ class ReplicaCrashIT {
                 long snapshots = snapshots(replica);
                 expireNothingMore(writes);
                 writer.write(writes, 50);
-                awaitInStep(writes, reads);
+                awaitInSync(writes, reads);
                 assertEquals(snapshots, snapshots(replica), "a killed replica continues without another snapshot");
                 replica.terminate();
             }
@@ -124,7 +124,7 @@ class ReplicaCrashIT {
                 long snapshots = snapshots(replica);
                 expireNothingMore(writes);
                 writer.write(writes, 50);
-                awaitInStep(writes, reads);
+                awaitInSync(writes, reads);
                 assertEquals(snapshots, snapshots(replica), "a killed replica continues without another snapshot");
                 replica.terminate();
             }

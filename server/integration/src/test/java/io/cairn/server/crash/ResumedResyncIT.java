@@ -266,7 +266,7 @@ class ResumedResyncIT {
         DumpDiff diff = new DumpDiff();
         try (RespClient one = primary.connect();
                 RespClient other = new RespClient(replica.port)) {
-            Await.awaitInStep(one, other);
+            Await.awaitInSync(one, other);
             one.succeed("SAVE");
             other.succeed("SAVE");
             assertEquals(Await.field(one.text("INFO"), "db3"), Await.field(other.text("INFO"), "db3"));

@@ -46,10 +46,10 @@ class SecureReplicaIT {
         }
     }
 
-    private static void awaitInStep(ServerChild primary, ServerChild replica, int keys) throws IOException {
+    private static void awaitInSync(ServerChild primary, ServerChild replica, int keys) throws IOException {
         try (RespClient one = primary.connect();
                 RespClient two = replica.connect()) {
-            Await.awaitInStep(one, two);
+            Await.awaitInSync(one, two);
             Await.await(keys + " keys", () -> Long.valueOf(keys).equals(two.call("DBSIZE")));
         }
     }
@@ -65,16 +65,16 @@ class SecureReplicaIT {
         ServerChild replica = start("replica", replicaPort, follows);
         try {
             write(primary, "first-");
-            awaitInStep(primary, replica, KEYS);
+            awaitInSync(primary, replica, KEYS);
             replica.kill();
             write(primary, "second-");
             replica = start("replica", replicaPort, follows);
-            awaitInStep(primary, replica, 2 * KEYS);
+            awaitInSync(primary, replica, 2 * KEYS);
             assertEquals("1", info(primary, "sync_partial_ok"));
             primary.kill();
             primary = start("primary", port);
             write(primary, "third-");
-            awaitInStep(primary, replica, 3 * KEYS);
+            awaitInSync(primary, replica, 3 * KEYS);
             assertEquals("0", info(primary, "sync_full"));
         } finally {
             primary.close();

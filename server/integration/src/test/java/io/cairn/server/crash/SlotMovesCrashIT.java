@@ -32,12 +32,12 @@ class SlotMovesCrashIT {
     @TempDir
     Path path;
 
-    private interface Story {
+    private interface Scenario {
         void happen(ProcessCluster cluster, List<CountingWriter> writers) throws Exception;
     }
 
     /** Has it happen while clients write, and then looks at all that they wrote. */
-    private void underLoad(List<String> programs, Story story) throws Exception {
+    private void underLoad(List<String> programs, Scenario scenario) throws Exception {
         try (ProcessCluster cluster = new ProcessCluster(path, 60_000, programs)) {
             List<CountingWriter> writers = new ArrayList<>();
             for (int i = 0; i < WRITERS; i++) {
@@ -45,7 +45,7 @@ class SlotMovesCrashIT {
             }
             writers.forEach(Thread::start);
             try {
-                story.happen(cluster, writers);
+                scenario.happen(cluster, writers);
                 awaitWrites(writers);
             } finally {
                 for (CountingWriter writer : writers) {
@@ -53,7 +53,7 @@ class SlotMovesCrashIT {
                 }
             }
             awaitNoMove(cluster);
-            cluster.awaitInStep();
+            cluster.awaitInSync();
             long expected = 0;
             for (CountingWriter writer : writers) {
                 expected += writer.require();

@@ -1,7 +1,7 @@
 package io.cairn.server.crash;
 
 import static io.cairn.testing.peer.Await.await;
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -157,7 +157,7 @@ class TortureIT {
     private ServerChild write(ServerChild primary, ServerChild replica, Errand errand) throws Exception {
         try (RespClient one = primary.connect();
                 RespClient other = replica.connect()) {
-            awaitInStep(one, other);
+            awaitInSync(one, other);
             if (inStep) {
                 assertEquals(snapshots, snapshots(), "a replica that was in step takes another snapshot");
             }
@@ -171,11 +171,11 @@ class TortureIT {
                 case FULL_DISK -> fillDisk(one);
                 case CHANGE_OF_ROLE -> {
                     one.succeed("DEBUG", "SET-ACTIVE-EXPIRE", "0"); // or it would write on its own behind the change
-                    awaitInStep(one, other);
+                    awaitInSync(one, other);
                     long before = snapshots();
                     other.succeed("REPLICAOF", "NO", "ONE");
                     one.succeed("REPLICAOF", "127.0.0.1", replica.port());
-                    awaitInStep(other, one);
+                    awaitInSync(other, one);
                     assertEquals(before, snapshots(), "a former primary takes another snapshot");
                     Path former = primaryData;
                     primaryData = replicaData;

@@ -51,7 +51,7 @@ final class Trio implements AutoCloseable {
                     replica.succeed("REPLICAOF", "127.0.0.1", ports.get(0));
                 }
             }
-            awaitInStep();
+            awaitInSync();
             for (int i = 0; i < NODES; i++) {
                 startSentinel();
             }
@@ -186,7 +186,7 @@ final class Trio implements AutoCloseable {
     }
 
     /** Waits until two nodes follow the third, and have what it has. */
-    void awaitInStep() throws IOException, InterruptedException {
+    void awaitInSync() throws IOException, InterruptedException {
         await("all nodes in step", () -> {
             long end = -1;
             int replicas = 0;
@@ -198,8 +198,8 @@ final class Trio implements AutoCloseable {
             }
             for (int port : ports) {
                 String info = info(port);
-                boolean isInStep = info.contains("master_link_status:up") && field(info, "slave_repl_offset") >= end;
-                replicas += end >= 0 && isInStep ? 1 : 0;
+                boolean isInSync = info.contains("master_link_status:up") && field(info, "slave_repl_offset") >= end;
+                replicas += end >= 0 && isInSync ? 1 : 0;
             }
             return replicas == NODES - 1;
         });
@@ -238,19 +238,19 @@ final class Trio implements AutoCloseable {
     }
 
     /** What went on, for a failure's message. */
-    String story() {
-        StringBuilder story = new StringBuilder();
+    String logExcerpts() {
+        StringBuilder logExcerpts = new StringBuilder();
         for (int i = 0; i < NODES; i++) {
-            story.append("\n").append(ports.get(i)).append(":");
+            logExcerpts.append("\n").append(ports.get(i)).append(":");
             try {
                 messages(i)
                         .filter(line -> line.matches(".*(link |rolled back|synchroni|resync|role|MASTER|promoted).*"))
-                        .forEach(line -> story.append("\n  ").append(line));
+                        .forEach(line -> logExcerpts.append("\n  ").append(line));
             } catch (IOException e) {
-                story.append(e);
+                logExcerpts.append(e);
             }
         }
-        return story.toString();
+        return logExcerpts.toString();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -43,7 +44,7 @@ public final class Differential {
             boolean replays = ours instanceof Node;
             step(replays ? draw(generators) : deterministic(generators, false));
             if (random.nextInt(200) == 0) {
-                step(Draw.bytes("SELECT"), Draw.bytes(Integer.toString(random.nextInt(DATABASES))));
+                step(Latin1.bytes("SELECT"), Latin1.bytes(Integer.toString(random.nextInt(DATABASES))));
             }
         }
     }
@@ -56,7 +57,7 @@ public final class Differential {
                 drawn.add(deterministic(generators, true));
             }
             drawn.removeIf(Differential::isSort);
-            step(Draw.bytes("MULTI"));
+            step(Latin1.bytes("MULTI"));
             List<byte[][]> queue = new ArrayList<>();
             for (byte[][] args : drawn) {
                 if (queue(args).equals("+QUEUED")) {
@@ -98,8 +99,8 @@ public final class Differential {
         if (!isSort(args)) {
             return args;
         }
-        return theirs.call(Draw.bytes("TYPE"), args[1]).equals("+zset")
-                ? new byte[][] {Draw.bytes("DEL"), args[1]}
+        return theirs.call(Latin1.bytes("TYPE"), args[1]).equals("+zset")
+                ? new byte[][] {Latin1.bytes("DEL"), args[1]}
                 : args;
     }
 
@@ -139,7 +140,7 @@ public final class Differential {
 
     /** Runs one command of words on both sides and compares the answers. */
     public void step(String... words) {
-        step(Arrays.stream(words).map(Draw::bytes).toArray(byte[][]::new));
+        step(Arrays.stream(words).map(Latin1::bytes).toArray(byte[][]::new));
     }
 
     /** Runs one command on both sides and compares the answers. */
@@ -174,7 +175,7 @@ public final class Differential {
         Object their = value(theirs, key, "+zset");
         compare("distances stored by " + Answers.text(args), our, their, Comparing.STORED_DISTANCES);
         if (!our.equals(their)) {
-            step(Draw.bytes("DEL"), key);
+            step(Latin1.bytes("DEL"), key);
         }
     }
 
@@ -229,9 +230,9 @@ public final class Differential {
 
     private void compareExpiries(Map<String, Object> keys) {
         for (String key : keys.keySet()) {
-            byte[] name = Draw.bytes(key);
-            Object our = ours.call(Draw.bytes("PEXPIRETIME"), name);
-            Object their = theirs.call(Draw.bytes("PEXPIRETIME"), name);
+            byte[] name = Latin1.bytes(key);
+            Object our = ours.call(Latin1.bytes("PEXPIRETIME"), name);
+            Object their = theirs.call(Latin1.bytes("PEXPIRETIME"), name);
             compare("expiry of " + key, our, their, Comparing.ABOUT);
         }
     }
@@ -245,9 +246,9 @@ public final class Differential {
             Map<String, Object> our = state(ours, false);
             compareKeys("replica's database " + db, our, state(replica, false));
             for (String key : our.keySet()) {
-                byte[] name = Draw.bytes(key);
-                Object expiry = ours.call(Draw.bytes("PEXPIRETIME"), name);
-                Object replicated = replica.call(Draw.bytes("PEXPIRETIME"), name);
+                byte[] name = Latin1.bytes(key);
+                Object expiry = ours.call(Latin1.bytes("PEXPIRETIME"), name);
+                Object replicated = replica.call(Latin1.bytes("PEXPIRETIME"), name);
                 compare("replicated expiry of " + key, expiry, replicated, Comparing.EXACTLY);
             }
         }
@@ -276,13 +277,13 @@ public final class Differential {
             throw new AssertionError("KEYS gave no list");
         }
         for (Object key : keys) {
-            byte[] name = Draw.bytes(((String) key).substring(1));
-            Object type = subject.call(Draw.bytes("TYPE"), name);
+            byte[] name = Latin1.bytes(((String) key).substring(1));
+            Object type = subject.call(Latin1.bytes("TYPE"), name);
             Object value = value(subject, name, (String) type);
             Object described = exact
                     ? List.of(
                             Answers.encodingClass(
-                                    type, subject.call(Draw.bytes("OBJECT"), Draw.bytes("ENCODING"), name)),
+                                    type, subject.call(Latin1.bytes("OBJECT"), Latin1.bytes("ENCODING"), name)),
                             value)
                     : portable((String) type, value);
             state.put(((String) key).substring(1), List.of(type, described));
@@ -300,20 +301,21 @@ public final class Differential {
 
     private static Object value(Subject subject, byte[] key, String type) {
         return switch (type) {
-            case "+string" -> subject.call(Draw.bytes("GET"), key);
-            case "+list" -> subject.call(Draw.bytes("LRANGE"), key, Draw.bytes("0"), Draw.bytes("-1"));
-            case "+set" -> Answers.sorted(subject.call(Draw.bytes("SMEMBERS"), key));
-            case "+hash" -> Answers.sortedPairs(subject.call(Draw.bytes("HGETALL"), key));
+            case "+string" -> subject.call(Latin1.bytes("GET"), key);
+            case "+list" -> subject.call(Latin1.bytes("LRANGE"), key, Latin1.bytes("0"), Latin1.bytes("-1"));
+            case "+set" -> Answers.sorted(subject.call(Latin1.bytes("SMEMBERS"), key));
+            case "+hash" -> Answers.sortedPairs(subject.call(Latin1.bytes("HGETALL"), key));
             case "+zset" ->
-                subject.call(Draw.bytes("ZRANGE"), key, Draw.bytes("0"), Draw.bytes("-1"), Draw.bytes("WITHSCORES"));
+                subject.call(
+                        Latin1.bytes("ZRANGE"), key, Latin1.bytes("0"), Latin1.bytes("-1"), Latin1.bytes("WITHSCORES"));
             case "+stream" ->
                 Answers.timeless(subject.call(
-                        Draw.bytes("XINFO"),
-                        Draw.bytes("STREAM"),
+                        Latin1.bytes("XINFO"),
+                        Latin1.bytes("STREAM"),
                         key,
-                        Draw.bytes("FULL"),
-                        Draw.bytes("COUNT"),
-                        Draw.bytes("0")));
+                        Latin1.bytes("FULL"),
+                        Latin1.bytes("COUNT"),
+                        Latin1.bytes("0")));
             default -> throw new AssertionError("type " + type);
         };
     }

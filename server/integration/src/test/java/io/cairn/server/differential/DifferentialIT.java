@@ -4,6 +4,7 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,7 +97,7 @@ final class DifferentialIT {
             return command.arg(Draw.text(random, 380 + random.nextInt(20))).whole();
         }
         for (int i = 0; i < 8; i++) {
-            command.arg(Draw.bytes(Integer.toString(i)), Draw.bytes("element " + i + "e".repeat(45)));
+            command.arg(Latin1.bytes(Integer.toString(i)), Latin1.bytes("element " + i + "e".repeat(45)));
         }
         return command.whole();
     }

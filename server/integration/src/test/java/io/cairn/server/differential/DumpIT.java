@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,10 +39,11 @@ final class DumpIT {
             from.call("SELECT", db);
             to.call("SELECT", db);
             for (Object key : (List<?>) from.call("KEYS", "*")) {
-                byte[] name = Draw.bytes(((String) key).substring(1));
-                from.call(Draw.bytes("PERSIST"), name);
-                byte[] payload = Draw.bytes(((String) from.call(Draw.bytes("DUMP"), name)).substring(1));
-                Object answer = to.call(Draw.bytes("RESTORE"), name, Draw.bytes("0"), payload, Draw.bytes("REPLACE"));
+                byte[] name = Latin1.bytes(((String) key).substring(1));
+                from.call(Latin1.bytes("PERSIST"), name);
+                byte[] payload = Latin1.bytes(((String) from.call(Latin1.bytes("DUMP"), name)).substring(1));
+                Object answer =
+                        to.call(Latin1.bytes("RESTORE"), name, Latin1.bytes("0"), payload, Latin1.bytes("REPLACE"));
                 assertEquals("+OK", answer, () -> Answers.text(name));
             }
         }

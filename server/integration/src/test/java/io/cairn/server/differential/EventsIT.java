@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.engine.keyspace.event.Announcement;
 import io.cairn.engine.keyspace.event.KeyEvent;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.peer.PeerServer;
 import java.io.IOException;
@@ -111,7 +112,7 @@ final class EventsIT {
                     "XREAD BLOCK 1 STREAMS nothing neither 0 $")) {
                 byte[][] args = new byte[command.split(" ").length][];
                 for (int i = 0; i < args.length; i++) {
-                    args[i] = Draw.bytes(command.split(" ")[i]);
+                    args[i] = Latin1.bytes(command.split(" ")[i]);
                 }
                 assertEquals("", compare(peer, listener, node, ours, args));
             }
@@ -198,16 +199,16 @@ final class EventsIT {
             "UNLINK k");
 
     private static byte[][] words(String line) {
-        return Stream.of(line.split(" ")).map(Draw::bytes).toArray(byte[][]::new);
+        return Stream.of(line.split(" ")).map(Latin1::bytes).toArray(byte[][]::new);
     }
 
     /** What SET src 1 made, as k. */
     private static byte[][] restore(Peer peer) {
         return new byte[][] {
-            Draw.bytes("RESTORE"),
-            Draw.bytes("k"),
-            Draw.bytes("0"),
-            Draw.bytes(peer.call("DUMP", "src").toString().substring(1))
+            Latin1.bytes("RESTORE"),
+            Latin1.bytes("k"),
+            Latin1.bytes("0"),
+            Latin1.bytes(peer.call("DUMP", "src").toString().substring(1))
         };
     }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,16 +42,16 @@ final class HyperLogLogIT {
         node.call("DEL", "k");
         int elements = random.nextInt(random.nextInt(10) == 0 ? 2000 : 200);
         byte[][] add = new byte[elements + 2][];
-        add[0] = Draw.bytes("PFADD");
-        add[1] = Draw.bytes("k");
+        add[0] = Latin1.bytes("PFADD");
+        add[1] = Latin1.bytes("k");
         for (int i = 2; i < add.length; i++) {
-            add[i] = Draw.bytes("e" + random.nextInt());
+            add[i] = Latin1.bytes("e" + random.nextInt());
         }
         node.call(add);
         if (random.nextBoolean()) {
             node.call("PFCOUNT", "k");
         }
-        return Draw.bytes(((String) node.call("GET", "k")).substring(1));
+        return Latin1.bytes(((String) node.call("GET", "k")).substring(1));
     }
 
     private static byte[] damaged(Random random, byte[] value) {
@@ -68,16 +69,16 @@ final class HyperLogLogIT {
     }
 
     private static void compare(Node node, Peer peer, String command, byte[] value, long element, String what) {
-        byte[] key = Draw.bytes("k");
+        byte[] key = Latin1.bytes("k");
         for (Subject subject : new Subject[] {node, peer}) {
             subject.call("DEL", "k", "other");
             subject.call("PFADD", "other", "a", "b", "c");
-            assertEquals("+OK", subject.call(Draw.bytes("SET"), key, value));
+            assertEquals("+OK", subject.call(Latin1.bytes("SET"), key, value));
         }
-        byte[] last = Draw.bytes(command.equals("PFMERGE") ? "other" : "element" + element);
+        byte[] last = Latin1.bytes(command.equals("PFMERGE") ? "other" : "element" + element);
         byte[][] args = command.equals("PFCOUNT")
-                ? new byte[][] {Draw.bytes(command), key}
-                : new byte[][] {Draw.bytes(command), key, last};
+                ? new byte[][] {Latin1.bytes(command), key}
+                : new byte[][] {Latin1.bytes(command), key, last};
         Object our = node.call(args);
         Object their = peer.call(args);
         assertFalse(our.toString().contains("internal"), what);

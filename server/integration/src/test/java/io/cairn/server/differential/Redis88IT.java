@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
@@ -149,8 +150,8 @@ final class Redis88IT {
     }
 
     private static Object copy(Subject from, Subject to, String key) {
-        byte[] payload = Draw.bytes(run(from, "DUMP " + key).toString().substring(1));
-        return to.call(Draw.bytes("RESTORE"), Draw.bytes(key), Draw.bytes("0"), payload, Draw.bytes("REPLACE"));
+        byte[] payload = Latin1.bytes(run(from, "DUMP " + key).toString().substring(1));
+        return to.call(Latin1.bytes("RESTORE"), Latin1.bytes(key), Latin1.bytes("0"), payload, Latin1.bytes("REPLACE"));
     }
 
     @Test
@@ -185,8 +186,9 @@ final class Redis88IT {
     @Test
     void restoresLibraries() {
         peer.call("FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('one', function() return 1 end)");
-        byte[] payload = Draw.bytes(run(peer, "FUNCTION DUMP").toString().substring(1));
-        assertEquals("+OK", cairn.call(Draw.bytes("FUNCTION"), Draw.bytes("RESTORE"), payload, Draw.bytes("FLUSH")));
+        byte[] payload = Latin1.bytes(run(peer, "FUNCTION DUMP").toString().substring(1));
+        assertEquals(
+                "+OK", cairn.call(Latin1.bytes("FUNCTION"), Latin1.bytes("RESTORE"), payload, Latin1.bytes("FLUSH")));
         assertEquals(1L, run(cairn, "FCALL one 0"));
     }
 
@@ -300,13 +302,13 @@ final class Redis88IT {
     @Test
     void restoreRefusesATtlThatOverflowsAndKeepsTheKey() {
         run(cairn, "SET k v");
-        byte[] payload = Draw.bytes(run(cairn, "DUMP k").toString().substring(1));
+        byte[] payload = Latin1.bytes(run(cairn, "DUMP k").toString().substring(1));
         Object reply = cairn.call(
-                Draw.bytes("RESTORE"),
-                Draw.bytes("k"),
-                Draw.bytes(Long.toString(Long.MAX_VALUE)),
+                Latin1.bytes("RESTORE"),
+                Latin1.bytes("k"),
+                Latin1.bytes(Long.toString(Long.MAX_VALUE)),
                 payload,
-                Draw.bytes("REPLACE"));
+                Latin1.bytes("REPLACE"));
         assertEquals("-ERR invalid expire time in 'restore' command", reply);
         assertEquals("$v", run(cairn, "GET k"));
     }

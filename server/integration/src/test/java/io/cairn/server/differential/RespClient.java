@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
 import io.cairn.testing.peer.Await;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -21,7 +22,7 @@ import java.util.List;
  * <p><i>Confined to the test's thread.</i>
  */
 public final class RespClient implements Subject {
-    private static final byte[] HELLO = Draw.bytes("HELLO");
+    private static final byte[] HELLO = Latin1.bytes("HELLO");
 
     private final Socket socket;
     private final InputStream in;
@@ -55,7 +56,7 @@ public final class RespClient implements Subject {
     public List<Object> pipeline(List<String[]> commands) {
         try {
             for (String[] words : commands) {
-                send(Arrays.stream(words).map(Draw::bytes).toArray(byte[][]::new));
+                send(Arrays.stream(words).map(Latin1::bytes).toArray(byte[][]::new));
             }
             out.flush();
             List<Object> answers = new ArrayList<>(commands.size());

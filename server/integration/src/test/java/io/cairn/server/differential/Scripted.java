@@ -1,5 +1,6 @@
 package io.cairn.server.differential;
 
+import io.cairn.testing.Latin1;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -46,10 +47,10 @@ public final class Scripted implements Subject {
         // A table of Lua has an order of its own, and what is in it is told apart by no comparison.
         boolean isMap = name.startsWith("x") || name.equals("lcs");
         List<byte[]> call = new ArrayList<>();
-        call.add(Draw.bytes("EVAL"));
-        call.add(Draw.bytes(isMap ? SCRIPTS[0] : script));
+        call.add(Latin1.bytes("EVAL"));
+        call.add(Latin1.bytes(isMap ? SCRIPTS[0] : script));
         boolean declared = args.length > 1 && random.nextBoolean();
-        call.add(Draw.bytes(declared ? "1" : "0"));
+        call.add(Latin1.bytes(declared ? "1" : "0"));
         if (declared) {
             call.add(args[1]);
         }

@@ -1,6 +1,6 @@
 package io.cairn.server.differential;
 
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -67,7 +67,7 @@ final class SlowReadsIT {
                 flush(primary);
                 flush(replica);
             }
-            awaitInStep(() -> one.info("replication"), () -> other.info("replication"));
+            awaitInSync(() -> one.info("replication"), () -> other.info("replication"));
             CommandRun.of("check-replicas", "--timeout", 180, "-p", primary.port())
                     .exited(0);
         }

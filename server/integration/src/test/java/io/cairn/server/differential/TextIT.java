@@ -6,6 +6,7 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Glob;
 import io.cairn.server.command.LongDouble;
 import io.cairn.server.command.Reply;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -29,13 +30,13 @@ final class TextIT {
             for (int i = 0; i < 4000; i++) {
                 byte[] pattern = concatenation(random, PIECES, 7);
                 byte[] text = concatenation(random, LETTERS, 6);
-                peer.call(Draw.bytes("SET"), text, Draw.bytes(""));
-                Object found = peer.call(Draw.bytes("SCAN"), Draw.bytes("0"), Draw.bytes("MATCH"), pattern);
+                peer.call(Latin1.bytes("SET"), text, Latin1.bytes(""));
+                Object found = peer.call(Latin1.bytes("SCAN"), Latin1.bytes("0"), Latin1.bytes("MATCH"), pattern);
                 boolean theirs = found instanceof List<?> reply && !List.of().equals(reply.get(1));
                 Glob glob = new Glob(pattern);
                 boolean ours = glob.matchesAll() || glob.matches(text);
                 assertEquals(theirs, ours, Answers.text(pattern, text));
-                peer.call(Draw.bytes("DEL"), text);
+                peer.call(Latin1.bytes("DEL"), text);
             }
         }
     }
@@ -45,7 +46,7 @@ final class TextIT {
         for (int left = random.nextInt(most); left > 0; left--) {
             text.append(pieces[random.nextInt(pieces.length)]);
         }
-        return Draw.bytes(text.toString());
+        return Latin1.bytes(text.toString());
     }
 
     @Seeded(runs = 1, longRuns = 20)
@@ -55,8 +56,8 @@ final class TextIT {
             for (int i = 0; i < 10_000; i++) {
                 byte[] value = number(random);
                 byte[] increment = number(random);
-                peer.call(Draw.bytes("SET"), Draw.bytes("k"), value);
-                Object theirs = peer.call(Draw.bytes("INCRBYFLOAT"), Draw.bytes("k"), increment);
+                peer.call(Latin1.bytes("SET"), Latin1.bytes("k"), value);
+                Object theirs = peer.call(Latin1.bytes("INCRBYFLOAT"), Latin1.bytes("k"), increment);
                 assertEquals(theirs, sum(value, increment), Answers.text(value, increment));
             }
         }
@@ -108,13 +109,13 @@ final class TextIT {
     private static byte[] number(Random random) {
         return switch (random.nextInt(8)) {
             case 0 -> Draw.number(random);
-            case 1 -> Draw.bytes(Long.toString(random.nextLong()));
-            case 2 -> Draw.bytes(random.nextLong() + "" + random.nextInt(Integer.MAX_VALUE));
-            case 3 -> Draw.bytes(Double.toString(Double.longBitsToDouble(random.nextLong())));
-            case 4 -> Draw.bytes(Double.toHexString(random.nextGaussian()));
-            case 5 -> Draw.bytes(random.nextInt(1000) + "." + (random.nextLong() >>> 1));
-            case 6 -> Draw.bytes(random.nextInt() + "e" + (random.nextInt(9900) - 4960));
-            default -> Draw.bytes(Double.toString(random.nextGaussian()));
+            case 1 -> Latin1.bytes(Long.toString(random.nextLong()));
+            case 2 -> Latin1.bytes(random.nextLong() + "" + random.nextInt(Integer.MAX_VALUE));
+            case 3 -> Latin1.bytes(Double.toString(Double.longBitsToDouble(random.nextLong())));
+            case 4 -> Latin1.bytes(Double.toHexString(random.nextGaussian()));
+            case 5 -> Latin1.bytes(random.nextInt(1000) + "." + (random.nextLong() >>> 1));
+            case 6 -> Latin1.bytes(random.nextInt() + "e" + (random.nextInt(9900) - 4960));
+            default -> Latin1.bytes(Double.toString(random.nextGaussian()));
         };
     }
 }

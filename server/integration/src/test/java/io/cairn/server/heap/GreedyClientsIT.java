@@ -120,12 +120,12 @@ final class GreedyClientsIT {
                 RawClient other = server.connect()) {
             other.call("AUTH", "secret");
             String argument = "$16384\r\n" + "x".repeat(16384) + "\r\n";
-            List<RawClient> strangers = new ArrayList<>();
+            List<RawClient> unauthenticated = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
-                RawClient stranger = server.connect();
-                strangers.add(stranger);
+                RawClient anonymous = server.connect();
+                unauthenticated.add(anonymous);
                 try {
-                    stranger.send("*10\r\n" + argument.repeat(9));
+                    anonymous.send("*10\r\n" + argument.repeat(9));
                 } catch (SocketException e) {
                     assertTrue(i > 10, "ended at once");
                 }
@@ -135,8 +135,8 @@ final class GreedyClientsIT {
             assertFalse(stats.contains("evicted_clients:0"), stats);
             long held = Long.parseLong(stats.replaceAll("(?s).*clients_heap_held:(\\d+).*", "$1"));
             assertTrue(held <= (4 << 20), stats);
-            for (RawClient stranger : strangers) {
-                stranger.close();
+            for (RawClient anonymous : unauthenticated) {
+                anonymous.close();
             }
             other.await("stats", "clients_heap_held:0");
         }

@@ -51,7 +51,7 @@ final class InterruptedLoadIT {
     private Path log;
 
     @BeforeEach
-    void makeFolders() throws IOException {
+    void createDirectories() throws IOException {
         data = Files.createDirectory(directory.resolve("data"));
         log = directory.resolve("log");
     }

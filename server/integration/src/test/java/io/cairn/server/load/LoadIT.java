@@ -102,8 +102,8 @@ final class LoadIT {
 
     @Test
     void loadsAppendOnlyFiles() throws IOException, InterruptedException {
-        Path redisFolder = Files.createDirectory(directory.resolve("redis"));
-        try (RedisProcess redis = RedisProcess.start(redisFolder, "--appendonly", "yes");
+        Path redisDirectory = Files.createDirectory(directory.resolve("redis"));
+        try (RedisProcess redis = RedisProcess.start(redisDirectory, "--appendonly", "yes");
                 RespClient client = redis.client()) {
             RandomDump.of(4, 500).drain(Peers.filling(client));
             client.succeed("BGREWRITEAOF");
@@ -116,11 +116,11 @@ final class LoadIT {
             client.succeed("EVAL", "return redis.call('rpush', KEYS[1], 1, 2)", "1", "scripted");
             client.succeed("SAVE");
         }
-        Path files = redisFolder.resolve("appendonlydir");
+        Path files = redisDirectory.resolve("appendonlydir");
         assertLoads(files);
-        assertServes(redisFolder.resolve("dump.rdb"));
+        assertServes(redisDirectory.resolve("dump.rdb"));
         assertLoads("--replace", files.resolve("appendonly.aof.manifest"));
-        assertServes(redisFolder.resolve("dump.rdb"));
+        assertServes(redisDirectory.resolve("dump.rdb"));
     }
 
     // ---- commands

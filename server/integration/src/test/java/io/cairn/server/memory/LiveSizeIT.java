@@ -1,7 +1,7 @@
 package io.cairn.server.memory;
 
 import static io.cairn.testing.peer.Await.await;
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -61,7 +61,7 @@ final class LiveSizeIT {
                         client.receive();
                     }
                 }
-                awaitInStep(client, other.client());
+                awaitInSync(client, other.client());
                 assertEquals(one.awaitSize(), one.recount(), "primary, round " + round);
                 assertEquals(other.awaitSize(), other.recount(), "replica, round " + round);
             }

@@ -90,7 +90,7 @@ final class ExporterIT {
             client.succeed("LPUSH", "l", "1");
             client.call("LPUSH", "a", "1");
             client.succeed("CONFIG", "SET", "latency-monitor-threshold", "1", "slowlog-log-slower-than", "0");
-            Await.awaitInStep(client, follower);
+            Await.awaitInSync(client, follower);
             compare(server.port(), metrics);
             compare(replica.port(), replicaMetrics);
         }

@@ -33,7 +33,7 @@ final class PrometheusIT {
         return Integer.toString(FreePort.find());
     }
 
-    /** Alarms that would wait for minutes fire at once here; all else is as it is delivered. */
+    /** Alerts that would be pending for minutes fire immediately here. Otherwise the rules are the shipped ones. */
     private Watcher prometheus(int port, String... targets) throws IOException {
         String alarms = Files.readString(ALARMS.resolve("alarms.yml"));
         Files.writeString(directory.resolve("alarms.yml"), alarms.replaceAll("for: \\d+m", "for: 1s"));
@@ -68,7 +68,7 @@ final class PrometheusIT {
         });
     }
 
-    private static void awaitAlarm(int port, String name, String labels) throws IOException {
+    private static void awaitAlert(int port, String name, String labels) throws IOException {
         awaitResult(port, "ALERTS{alertstate='firing', alertname='" + name + "', " + labels + "}");
     }
 
@@ -127,7 +127,7 @@ final class PrometheusIT {
             client.succeed("SET", "a", "1");
             try (RunningServer replica = RunningServer.start("--replicaof", "127.0.0.1 " + server.port());
                     RespClient follower = new RespClient(replica.port())) {
-                Await.awaitInStep(client, follower);
+                Await.awaitInSync(client, follower);
                 awaitResult(port, "redis_connected_slaves == 1");
                 List<String> queries = queries();
                 assertTrue(queries.size() > 20, "panels have queries");
@@ -135,11 +135,11 @@ final class PrometheusIT {
                     awaitResult(port, query);
                 }
             }
-            awaitAlarm(port, "CairnDown", "instance='127.0.0.1:" + unused + "'");
-            awaitAlarm(port, "CairnProblem", "instance='127.0.0.1:" + fullMetrics + "', problem='disk_nearly_full'");
-            awaitAlarm(port, "CairnRefusesClients", "reason='maxmemory'");
-            awaitAlarm(port, "CairnReplicaMayNotStayAway", "instance='127.0.0.1:" + metrics + "'");
-            awaitAlarm(port, "CairnReplicaIsGone", "instance='127.0.0.1:" + metrics + "'");
+            awaitAlert(port, "CairnDown", "instance='127.0.0.1:" + unused + "'");
+            awaitAlert(port, "CairnProblem", "instance='127.0.0.1:" + fullMetrics + "', problem='disk_nearly_full'");
+            awaitAlert(port, "CairnRefusesClients", "reason='maxmemory'");
+            awaitAlert(port, "CairnReplicaMayNotStayAway", "instance='127.0.0.1:" + metrics + "'");
+            awaitAlert(port, "CairnReplicaIsGone", "instance='127.0.0.1:" + metrics + "'");
         }
     }
 }

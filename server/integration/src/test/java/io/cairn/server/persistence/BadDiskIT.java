@@ -244,7 +244,7 @@ final class BadDiskIT {
             refuseAndAccept("refuses", "122 /store/", "Disk quota exceeded", acknowledged);
             refuseAndAccept("refuses", "122 /wal/", "Disk quota exceeded", acknowledged);
             refuseAndAccept("unsynced", "5 /wal/", "Input/output error", acknowledged);
-            Await.awaitInStep(here, there);
+            Await.awaitInSync(here, there);
             assertEquals(here.succeed("DBSIZE"), there.succeed("DBSIZE"));
             Await.awaitInfo(here, "sync_full:1\r\n");
         }

@@ -1,7 +1,7 @@
 package io.cairn.server.persistence;
 
 import static io.cairn.testing.peer.Await.await;
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 import static io.cairn.testing.peer.Await.field;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -214,15 +214,15 @@ final class ParallelReadsIT {
         try (RunningServer replica = start();
                 RespClient other = new RespClient(replica.port())) {
             other.succeed("REPLICAOF", "127.0.0.1", server.port());
-            awaitInStep(client, other);
+            awaitInSync(client, other);
             List<String> increments = numbered("HINCRBY hash m# 1", KEYS);
             send(increments); // the primary's memtable now holds the rows, so only the replica will read from disk
-            awaitInStep(client, other);
+            awaitInSync(client, other);
             for (List<String> commands : List.of(transaction(increments), increments)) {
                 flush(replica);
                 assertParallel(commands.get(0), "applier|read-.*", () -> {
                     send(commands);
-                    awaitInStep(client, other);
+                    awaitInSync(client, other);
                 });
             }
             assertEquals("10", other.text("HGET", "hash", "m7"));

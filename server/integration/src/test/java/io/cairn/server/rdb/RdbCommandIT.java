@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.dataset.Dump;
 import io.cairn.testing.dataset.RandomDump;
 import io.cairn.testing.server.CommandRun;
@@ -50,7 +51,7 @@ class RdbCommandIT {
         assertEquals(digest(first), digest(same));
         assertTrue(CommandRun.of("rdb", "digest", first).out().startsWith(first + " keys=50 "));
 
-        dump.string(99, Dump.bytes("100%"), -1, Dump.bytes("x"));
+        dump.string(99, Latin1.bytes("100%"), -1, Latin1.bytes("x"));
         Path more = save("c.rdb", true);
         assertNotEquals(digest(first), digest(more));
         assertEquals(

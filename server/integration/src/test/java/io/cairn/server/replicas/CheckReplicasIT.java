@@ -1,7 +1,7 @@
 package io.cairn.server.replicas;
 
 import static io.cairn.testing.peer.Await.await;
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 import static io.cairn.testing.peer.Await.awaitInfo;
 import static io.cairn.testing.peer.Await.awaitText;
 import static io.cairn.testing.peer.Await.field;
@@ -98,7 +98,7 @@ class CheckReplicasIT {
     }
 
     private static void awaitOnline(Member primary, Member replica) throws IOException {
-        awaitInStep(primary.client, replica.client);
+        awaitInSync(primary.client, replica.client);
         awaitInfo(primary.client, "port=" + replica.port() + ",state=online");
     }
 
@@ -248,7 +248,7 @@ class CheckReplicasIT {
         primary.client.succeed("SELECT", 3);
         primary.client.succeed("HSET", "hash", "f", "v");
         primary.client.succeed("HSETEX", "timed", "EX", 100_000, "FIELDS", 1, "f", "v");
-        awaitInStep(primary.client, damaged.client);
+        awaitInSync(primary.client, damaged.client);
         corrupt(damaged, 0, "key:100007", "key:100008");
         corrupt(damaged, 0, "key:132768", "missing"); // the first key of the second range
         corrupt(damaged, 0, "key:2 extra", "key:100008");
@@ -315,7 +315,7 @@ class CheckReplicasIT {
         }
         primary.client.succeed("XADD", "log", "1-1", "f", "v");
         primary.client.succeed("SET", "z", 1);
-        awaitInStep(primary.client, replica.client);
+        awaitInSync(primary.client, replica.client);
         Keyspace keyspace = replica.server.context().keyspace();
         int namespace = keyspace.state().namespace(0);
         for (String key : List.of("log", "set")) {
@@ -341,7 +341,7 @@ class CheckReplicasIT {
         Member primary = start("--engine", "memory");
         Member replica = replicaOf(primary, "--engine", "memory");
         primary.client.succeed("MSET", "a", 1, "b", 1);
-        awaitInStep(primary.client, replica.client);
+        awaitInSync(primary.client, replica.client);
         corrupt(replica, 0, "a", "missing");
         primary.client.succeed("SET", "a", 2); // The replica counts the key a second time.
         assertEquals(
@@ -426,7 +426,7 @@ class CheckReplicasIT {
         nodes.get(0).client.succeed("MSET", "a", 1, "b", 2);
         nodes.get(1).client.succeed("REPLICAOF", "127.0.0.1", ports[0]);
         awaitInfo(nodes.get(0).client, "port=" + ports[1] + ",state=online");
-        awaitInStep(nodes.get(0).client, nodes.get(1).client);
+        awaitInSync(nodes.get(0).client, nodes.get(1).client);
         corrupt(nodes.get(1), 0, "a", "b");
 
         CommandRun run = check(
@@ -451,7 +451,7 @@ class CheckReplicasIT {
             for (String key : shard == 0 ? List.of("b", "c") : List.of("a", "d", "e")) {
                 client.succeed("SET", key, key);
             }
-            awaitInStep(client, nodes.get(shard + 2).client);
+            awaitInSync(client, nodes.get(shard + 2).client);
         }
         corrupt(nodes.get(3), 0, "a", "d");
         corrupt(nodes.get(3), 0, "e", "d");
@@ -478,7 +478,7 @@ class CheckReplicasIT {
                 RedisProcess.start(directory, "--replicaof", "127.0.0.1", Integer.toString(primary.port()));
         opened.push(redis);
         RespClient toRedis = connect(redis.port());
-        awaitInStep(primary.client, toRedis);
+        awaitInSync(primary.client, toRedis);
         awaitInfo(primary.client, "state=online");
         CommandRun run = check(primary.port()).exited(1);
         assertTrue(run.messages().contains("no replica was checked"), run.messages());
@@ -487,7 +487,7 @@ class CheckReplicasIT {
         Member behind = start("--engine", "memory", "--replicaof", "127.0.0.1 " + redis.port());
         awaitInfo(toRedis, "state=online");
         primary.client.succeed("SET", "before", 1);
-        awaitInStep(primary.client, behind.client);
+        awaitInSync(primary.client, behind.client);
         JsonObject shard = check(primary.port(), "--json")
                 .exited(0)
                 .json()
@@ -502,7 +502,7 @@ class CheckReplicasIT {
                         .toList());
         assertEquals("1", primary.info("replica_check_unchecked_replicas"));
         primary.client.succeed("SET", "after", 2);
-        awaitInStep(primary.client, toRedis);
+        awaitInSync(primary.client, toRedis);
         assertEquals("2", toRedis.text("GET", "after"));
         assertEquals("0", field(toRedis.text("INFO"), "unexpected_error_replies"));
     }

@@ -42,7 +42,7 @@ class ApplyLagIT {
                 RespClient other = new RespClient(primary.port());
                 RespClient onReplica = new RespClient(replica.port())) {
             Await.await("a write is accepted", () -> "OK".equals(String.valueOf(writer.call("SET", "key", "first"))));
-            Await.awaitInStep(writer, onReplica);
+            Await.awaitInSync(writer, onReplica);
             gate.set(new CompletableFuture<>());
             FutureTask<Object> held = new FutureTask<>(() -> writer.succeed("SET", "key", "last"));
             try {

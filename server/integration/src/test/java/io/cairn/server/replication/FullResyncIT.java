@@ -60,7 +60,7 @@ class FullResyncIT {
                 source.succeed("SET", "key" + i, "v".repeat(2 * i));
             }
             copy.succeed("REPLICAOF", "127.0.0.1", primary.port());
-            Await.awaitInStep(source, copy);
+            Await.awaitInSync(source, copy);
             for (int i = 0; i < KEYS; i++) {
                 assertEquals("v".repeat(2 * i), copy.text("GET", "key" + i));
             }
@@ -83,7 +83,7 @@ class FullResyncIT {
             assertTrue(primary.info().matches("(?s).*sync_seconds_left=[0-9].*"), primary.info());
 
             assertEquals("OK", primary.call("CONFIG", "SET", "repl-full-sync-max-bytes-per-second", "0"));
-            Await.awaitInStep(primary::info, replica::info);
+            Await.awaitInSync(primary::info, replica::info);
             assertEquals((long) KEYS, replica.call("DBSIZE"));
             primary.awaitInfo("state=online", "repl_log_pins:1");
             assertFalse(primary.info().contains("sync_perc"), primary.info());

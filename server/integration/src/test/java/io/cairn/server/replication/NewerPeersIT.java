@@ -1,7 +1,7 @@
 package io.cairn.server.replication;
 
 import static io.cairn.testing.peer.Await.await;
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.testing.peer.FreePort;
@@ -87,7 +87,7 @@ class NewerPeersIT {
                 RedisProcess peer = RedisProcess.start(to.program(), path);
                 RespClient replica = peer.client()) {
             replica.succeed("REPLICAOF", "127.0.0.1", cairn.port());
-            awaitInStep(primary, replica);
+            awaitInSync(primary, replica);
             source.succeed("SET", "string", "value");
             source.succeed("RPUSH", "list", "a", "b");
             source.succeed("SADD", "set", "a", "b");
@@ -100,7 +100,7 @@ class NewerPeersIT {
             }
             source.succeed("FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('f', function() return 1 end)");
             primary.succeed("FUNCTION", "RESTORE", source.succeed("FUNCTION", "DUMP"));
-            awaitInStep(primary, replica);
+            awaitInSync(primary, replica);
             assertEquals(1, replica.list("FUNCTION", "LIST").size(), peer.logText());
             assertEquals(6L, replica.call("DBSIZE"), peer.logText());
             assertEquals("value", replica.text("GET", "string"));

@@ -1,6 +1,6 @@
 package io.cairn.server.replication;
 
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -62,7 +62,7 @@ final class OldPrimaryIT {
     }
 
     private void awaitApplied() throws IOException {
-        awaitInStep(() -> writes.text("INFO", "replication"), () -> {
+        awaitInSync(() -> writes.text("INFO", "replication"), () -> {
             String info = reads.text("INFO", "replication");
             assertEquals("", Await.field(info, "apply_stopped_command"), info);
             return info;

@@ -1,6 +1,6 @@
 package io.cairn.server.replication;
 
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 import static io.cairn.testing.peer.Await.awaitInfo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -47,7 +47,7 @@ class ReplicaStreamIT {
                 RunningServer server = replicaOf(primary);
                 RespClient reads = new RespClient(server.port())) {
             writes.succeed("SET", "before", "1");
-            awaitInStep(writes, reads);
+            awaitInSync(writes, reads);
             writes.succeed((Object[]) UNKNOWN);
             writes.succeed("SET", "behind", "2");
             awaitStopped(reads);
@@ -55,7 +55,7 @@ class ReplicaStreamIT {
             assertNull(reads.call("GET", "behind"));
 
             reads.succeed("REPLICAOF", "127.0.0.1", Integer.toString(primary.port()));
-            awaitInStep(writes, reads);
+            awaitInSync(writes, reads);
             assertEquals("2", reads.text("GET", "behind"));
             assertEquals("", field(reads, "apply_stopped_command"));
         }
@@ -70,7 +70,7 @@ class ReplicaStreamIT {
                 RawClient waiting = server.connect()) {
             writes.succeed("SELECT", "1");
             writes.succeed("XADD", "stream", "1-1", "field", "value");
-            awaitInStep(writes, client);
+            awaitInSync(writes, client);
             waiting.send(RawClient.request("XREAD", "BLOCK", "0", "STREAMS", "stream", "0"));
             awaitInfo(client, "blocked_clients:1");
             writes.succeed("SWAPDB", "0", "1");
@@ -86,7 +86,7 @@ class ReplicaStreamIT {
                 RunningServer server = replicaOf(primary);
                 RespClient client = new RespClient(server.port())) {
             writes.succeed("SET", "before", "1");
-            awaitInStep(writes, client);
+            awaitInSync(writes, client);
             writes.succeed((Object[]) UNKNOWN);
             writes.succeed("SET", "behind", "2");
             awaitStopped(client);
@@ -109,7 +109,7 @@ class ReplicaStreamIT {
                 RespClient reads = new RespClient(server.port())) {
             writes.succeed("SET", "before", "1");
             writes.succeed("PFADD", "sketch", "element");
-            awaitInStep(writes, reads);
+            awaitInSync(writes, reads);
             writes.call("PUBLISH", "channel", "message");
             writes.call("SPUBLISH", "channel", "message");
             writes.call("SCRIPT", "LOAD", "return 1");
@@ -120,7 +120,7 @@ class ReplicaStreamIT {
             writes.call("PUBLISH", "channel", "message");
             writes.call("INCR", "counter");
             writes.call("EXEC");
-            awaitInStep(writes, reads);
+            awaitInSync(writes, reads);
             assertEquals((long) large.length(), reads.call("STRLEN", "large"));
             assertEquals((long) large.length(), reads.call("STRLEN", "one"));
             assertEquals("1", reads.text("GET", "counter"));
@@ -135,7 +135,7 @@ class ReplicaStreamIT {
                 RespClient client = new RespClient(server.port())) {
             writes.succeed("SET", "before", "1");
             writes.succeed("PFADD", "sketch", "element");
-            awaitInStep(writes, client);
+            awaitInSync(writes, client);
             for (int i = 0; i < 2_000; i++) {
                 writes.succeed("SET", "key" + i, "v");
             }

@@ -5,10 +5,10 @@ import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.differential.Draw;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.differential.Subject;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.server.RunningServer;
@@ -55,7 +55,7 @@ final class FunctionsIT {
     }
 
     private static byte[] dump(Subject subject) {
-        return Draw.bytes(((String) subject.call("FUNCTION", "DUMP")).substring(1));
+        return Latin1.bytes(((String) subject.call("FUNCTION", "DUMP")).substring(1));
     }
 
     @Test
@@ -98,7 +98,7 @@ final class FunctionsIT {
             awaitCodes(List.of(), last);
             awaitCodes(List.of(), chain);
             byte[] payload = dump(first);
-            assertEquals("+OK", ours.call(Draw.bytes("FUNCTION"), Draw.bytes("RESTORE"), payload));
+            assertEquals("+OK", ours.call(Latin1.bytes("FUNCTION"), Latin1.bytes("RESTORE"), payload));
             awaitCodes(codes(first), last);
             assertEquals("$new", last.call("FCALL", "f1", "0"));
 
@@ -125,7 +125,7 @@ final class FunctionsIT {
                 RespClient ours = new RespClient(server.port())) {
             for (Object expected : List.of(List.of(), List.of("$other $" + OTHER))) {
                 byte[] payload = (byte[]) theirs.succeed("FUNCTION", "DUMP");
-                assertEquals("+OK", ours.call(Draw.bytes("FUNCTION"), Draw.bytes("RESTORE"), payload));
+                assertEquals("+OK", ours.call(Latin1.bytes("FUNCTION"), Latin1.bytes("RESTORE"), payload));
                 assertEquals(expected, codes(ours));
                 theirs.succeed("FUNCTION", "LOAD", "REPLACE", OTHER);
             }
@@ -141,23 +141,25 @@ final class FunctionsIT {
             peer.call("FUNCTION", "LOAD", OTHER);
             byte[] theirs = dump(peer);
             Object expected = codes(peer);
-            assertEquals("+OK", ours.call(Draw.bytes("FUNCTION"), Draw.bytes("RESTORE"), theirs));
+            assertEquals("+OK", ours.call(Latin1.bytes("FUNCTION"), Latin1.bytes("RESTORE"), theirs));
             assertEquals(expected, codes(ours));
             byte[] payload = dump(ours);
             for (Subject subject : List.of(ours, peer)) {
                 assertEquals(
                         "+OK",
-                        subject.call(Draw.bytes("FUNCTION"), Draw.bytes("RESTORE"), payload, Draw.bytes("REPLACE")));
+                        subject.call(
+                                Latin1.bytes("FUNCTION"), Latin1.bytes("RESTORE"), payload, Latin1.bytes("REPLACE")));
                 assertEquals(
                         "+OK",
-                        subject.call(Draw.bytes("FUNCTION"), Draw.bytes("RESTORE"), payload, Draw.bytes("FLUSH")));
+                        subject.call(
+                                Latin1.bytes("FUNCTION"), Latin1.bytes("RESTORE"), payload, Latin1.bytes("FLUSH")));
                 assertEquals(expected, codes(subject));
             }
             assertEquals("$other", peer.call("FCALL", "f2", "0"));
             // All in the payload or nothing: the second name is taken.
             for (Subject subject : List.of(ours, peer)) {
                 subject.call("FUNCTION", "DELETE", "one");
-                assertTrue(subject.call(Draw.bytes("FUNCTION"), Draw.bytes("RESTORE"), payload)
+                assertTrue(subject.call(Latin1.bytes("FUNCTION"), Latin1.bytes("RESTORE"), payload)
                         .toString()
                         .startsWith("-ERR Library other already exists"));
             }
@@ -201,7 +203,7 @@ final class FunctionsIT {
                 RunningServer server = RunningServer.start();
                 RespClient ours = new RespClient(server.port())) {
             peer.call("FUNCTION", "LOAD", ONE);
-            ours.call(Draw.bytes("FUNCTION"), Draw.bytes("RESTORE"), dump(peer));
+            ours.call(Latin1.bytes("FUNCTION"), Latin1.bytes("RESTORE"), dump(peer));
             for (String[] call : calls) {
                 String[] words = new String[call.length + 1];
                 words[0] = "FUNCTION";
@@ -209,7 +211,7 @@ final class FunctionsIT {
                 assertEquals(peer.call(words), ours.call(words), () -> String.join(" ", words));
             }
             // The payloads differ in their RDB version: ours is the oldest that has functions.
-            assertEquals("+OK", peer.call(Draw.bytes("FUNCTION"), Draw.bytes("RESTORE"), dump(ours)));
+            assertEquals("+OK", peer.call(Latin1.bytes("FUNCTION"), Latin1.bytes("RESTORE"), dump(ours)));
         }
     }
 
@@ -219,7 +221,7 @@ final class FunctionsIT {
                 RunningServer server = RunningServer.start();
                 RespClient ours = new RespClient(server.port())) {
             peer.call("FUNCTION", "LOAD", CHANGED);
-            assertEquals("+OK", ours.call(Draw.bytes("FUNCTION"), Draw.bytes("RESTORE"), dump(peer)));
+            assertEquals("+OK", ours.call(Latin1.bytes("FUNCTION"), Latin1.bytes("RESTORE"), dump(peer)));
             ours.call("FLUSHALL");
             assertEquals(codes(peer), codes(ours));
             assertEquals("$new", ours.call("FCALL", "f1", "0"));

@@ -1,6 +1,7 @@
 package io.cairn.server.script;
 
 import io.cairn.server.differential.Draw;
+import io.cairn.testing.Latin1;
 import java.util.Random;
 
 /** Generates JSON values to encode and texts to decode, interleaved with changes of settings. */
@@ -92,7 +93,7 @@ final class JsonExpressions {
         blank(random, out);
         value(random, out, depth);
         blank(random, out);
-        return Literals.string(Corruption.some(random, Draw.bytes(out.toString())));
+        return Literals.string(Corruption.some(random, Latin1.bytes(out.toString())));
     }
 
     private static void blank(Random random, StringBuilder out) {

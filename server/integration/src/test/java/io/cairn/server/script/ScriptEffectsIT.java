@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.differential.Answers;
 import io.cairn.server.differential.CommandGenerator;
-import io.cairn.server.differential.Draw;
 import io.cairn.server.differential.Families;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.server.Logged;
 import io.cairn.testing.server.RunningServer;
@@ -71,19 +71,26 @@ final class ScriptEffectsIT {
                 RunningServer server = RunningServer.start("--appendfsync", "always");
                 RespClient client = new RespClient(server.port())) {
             for (String script : scripts) {
-                compare(peer, server, client, Draw.bytes("EVAL"), Draw.bytes(script), Draw.bytes("0"));
-                compare(peer, server, client, Draw.bytes("EVAL"), Draw.bytes(script), Draw.bytes("1"), Draw.bytes("k"));
-                compare(peer, server, client, Draw.bytes("EVAL_RO"), Draw.bytes(script), Draw.bytes("0"));
+                compare(peer, server, client, Latin1.bytes("EVAL"), Latin1.bytes(script), Latin1.bytes("0"));
+                compare(
+                        peer,
+                        server,
+                        client,
+                        Latin1.bytes("EVAL"),
+                        Latin1.bytes(script),
+                        Latin1.bytes("1"),
+                        Latin1.bytes("k"));
+                compare(peer, server, client, Latin1.bytes("EVAL_RO"), Latin1.bytes(script), Latin1.bytes("0"));
                 String library = "#!lua name=l\nredis.register_function('f', function() " + script + " end)";
                 compare(
                         peer,
                         server,
                         client,
-                        Draw.bytes("FUNCTION"),
-                        Draw.bytes("LOAD"),
-                        Draw.bytes("REPLACE"),
-                        Draw.bytes(library));
-                compare(peer, server, client, Draw.bytes("FCALL"), Draw.bytes("f"), Draw.bytes("0"));
+                        Latin1.bytes("FUNCTION"),
+                        Latin1.bytes("LOAD"),
+                        Latin1.bytes("REPLACE"),
+                        Latin1.bytes(library));
+                compare(peer, server, client, Latin1.bytes("FCALL"), Latin1.bytes("f"), Latin1.bytes("0"));
                 transaction(peer, server, client, script);
             }
         }
@@ -96,7 +103,7 @@ final class ScriptEffectsIT {
             peer.call(call);
             client.call(call);
         }
-        compare(peer, server, client, Draw.bytes("EXEC"));
+        compare(peer, server, client, Latin1.bytes("EXEC"));
     }
 
     @Seeded(runs = 1, longRuns = 20)
@@ -108,15 +115,15 @@ final class ScriptEffectsIT {
                 RespClient client = new RespClient(server.port())) {
             for (int i = 0; i < SCRIPTS; i++) {
                 List<byte[]> call = new ArrayList<>();
-                call.add(Draw.bytes("EVAL"));
-                call.add(Draw.bytes(EACH.replace("CALL", random.nextInt(4) == 0 ? "call" : "pcall")));
-                call.add(Draw.bytes("0"));
+                call.add(Latin1.bytes("EVAL"));
+                call.add(Latin1.bytes(EACH.replace("CALL", random.nextInt(4) == 0 ? "call" : "pcall")));
+                call.add(Latin1.bytes("0"));
                 for (int left = random.nextInt(12); left > 0; left--) {
                     byte[][] args =
                             generators.get(random.nextInt(generators.size())).next(random);
                     if (SURE.matcher(new String(args[0], StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT))
                             .matches()) {
-                        call.add(Draw.bytes(Integer.toString(args.length)));
+                        call.add(Latin1.bytes(Integer.toString(args.length)));
                         call.addAll(List.of(args));
                     }
                 }

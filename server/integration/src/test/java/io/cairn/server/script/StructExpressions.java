@@ -1,6 +1,7 @@
 package io.cairn.server.script;
 
 import io.cairn.server.differential.Draw;
+import io.cairn.testing.Latin1;
 import java.util.Random;
 
 /** Generates struct formats with values or bytes that usually match them. */
@@ -18,7 +19,7 @@ final class StructExpressions {
         for (int i = random.nextInt(7); i > 0; i--) {
             option(random, format, values, isFixed);
         }
-        String quoted = Literals.string(Draw.bytes(format.toString()));
+        String quoted = Literals.string(Latin1.bytes(format.toString()));
         String packed = "struct.pack(" + quoted + values + ")";
         return "return "
                 + switch (random.nextInt(6)) {

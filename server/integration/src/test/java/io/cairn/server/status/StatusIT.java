@@ -1,7 +1,7 @@
 package io.cairn.server.status;
 
 import static io.cairn.testing.peer.Await.await;
-import static io.cairn.testing.peer.Await.awaitInStep;
+import static io.cairn.testing.peer.Await.awaitInSync;
 import static io.cairn.testing.peer.Await.awaitInfo;
 import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -53,7 +53,7 @@ class StatusIT {
                 RespClient toReplica = new RespClient(replica.port())) {
             try (RespClient client = new RespClient(primary.port())) {
                 client.succeed("MSET", "a", "1", "b", "2");
-                awaitInStep(client, toReplica);
+                awaitInSync(client, toReplica);
                 await("a base backup exists", () -> !client.text("INFO").contains("backup_last_time:0"));
                 awaitInfo(client, "state=online");
             }

@@ -83,14 +83,14 @@ class SecurePeersIT {
             realClient.succeed("REPLICAOF", "127.0.0.1", ownPort);
             Await.awaitInfo(realClient, "master_link_status:up");
             fill(ownClient, "after-");
-            Await.awaitInStep(ownClient, realClient);
+            Await.awaitInSync(ownClient, realClient);
             awaitKeys(2 * KEYS, realClient);
 
             realClient.succeed("REPLICAOF", "NO", "ONE");
             ownClient.succeed("REPLICAOF", "127.0.0.1", realPort);
             Await.awaitInfo(ownClient, "master_link_status:up");
             fill(realClient, "later-");
-            Await.awaitInStep(realClient, ownClient);
+            Await.awaitInSync(realClient, ownClient);
             awaitKeys(3 * KEYS, ownClient);
             assertTrue(realClient.text("INFO", "replication").contains("port=" + ownPort));
         }
@@ -200,7 +200,7 @@ class SecurePeersIT {
             try (RespClient one = new RespClient(first.port());
                     RespClient two = new RespClient(second.port())) {
                 fill(one, "key-");
-                Await.awaitInStep(one, two);
+                Await.awaitInSync(one, two);
             }
             Process sentinel = new ProcessBuilder("redis-server", file.toString(), "--sentinel")
                     .redirectErrorStream(true)
@@ -217,7 +217,7 @@ class SecurePeersIT {
                 });
                 Await.awaitText("role:master", () -> replication(second));
                 Await.awaitText("master_port:" + ports[1], () -> replication(first));
-                Await.awaitInStep(() -> replication(second), () -> replication(first));
+                Await.awaitInSync(() -> replication(second), () -> replication(first));
             } finally {
                 sentinel.destroyForcibly().waitFor();
             }

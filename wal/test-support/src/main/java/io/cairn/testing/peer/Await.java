@@ -67,8 +67,8 @@ public final class Await {
         awaitText(text, () -> client.text("INFO"));
     }
 
-    /** Waits until a replica has run all that its primary has logged; both are asked for INFO's section on replication. */
-    public static void awaitInStep(Question primary, Question replica) throws IOException {
+    /** Waits until INFO replication shows that a replica has applied the whole WAL of its primary. */
+    public static void awaitInSync(Question primary, Question replica) throws IOException {
         String[] last = {"", ""};
         await(() -> "the replica is in step\nprimary:\n" + last[0] + "\nreplica:\n" + last[1], () -> {
             last[0] = primary.ask();
@@ -79,8 +79,8 @@ public final class Await {
     }
 
     /** The same, of servers that are asked by these clients. */
-    public static void awaitInStep(RespClient primary, RespClient replica) throws IOException {
-        awaitInStep(() -> primary.text("INFO", "replication"), () -> replica.text("INFO", "replication"));
+    public static void awaitInSync(RespClient primary, RespClient replica) throws IOException {
+        awaitInSync(() -> primary.text("INFO", "replication"), () -> replica.text("INFO", "replication"));
     }
 
     /** A field of INFO; empty if it is not there. */

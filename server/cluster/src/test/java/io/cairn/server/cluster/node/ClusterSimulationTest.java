@@ -170,7 +170,7 @@ class ClusterSimulationTest {
         cluster.recover();
     }
 
-    private SimulatedWorld peaceful(long seed, int primaries, int all) {
+    private SimulatedWorld faultFreeCluster(long seed, int primaries, int all) {
         SimulatedWorld world = new SimulatedWorld(new Random(seed));
         world.create(primaries, all);
         return world;
@@ -183,7 +183,7 @@ class ClusterSimulationTest {
     /** Its primary works, but is not asked: the others' votes count. */
     @Seeded(runs = 5)
     void forcedFailoverWinsAnElectionWithoutThePrimary(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 4);
+        SimulatedWorld world = faultFreeCluster(seed, 3, 4);
         SimulatedNode primary = world.nodes.get(0);
         SimulatedNode replica = world.nodes.get(3);
         primary.stop(1_500); // it holds up no writes, and has not failed
@@ -197,7 +197,7 @@ class ClusterSimulationTest {
 
     @Seeded(runs = 3)
     void aCorruptReplicaIsElectedOnlyIfNoIntactOneIsLeft(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 9);
+        SimulatedWorld world = faultFreeCluster(seed, 3, 9);
         SimulatedNode intact = world.nodes.get(3);
         SimulatedNode corrupt = world.nodes.get(6);
         corrupt.isCorrupt = true;
@@ -218,7 +218,7 @@ class ClusterSimulationTest {
     /** That it needs a moment to find the others is no partition. */
     @Seeded(runs = 5)
     void restartedPrimaryServesAfterTwoSeconds(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 3);
+        SimulatedWorld world = faultFreeCluster(seed, 3, 3);
         SimulatedNode primary = world.nodes.get(0);
         world.nodes.get(1).stop(1_000);
         world.nodes.get(2).stop(1_000);
@@ -233,7 +233,7 @@ class ClusterSimulationTest {
     /** As a container does. Clients ask any node for the addresses, also this one for its own. */
     @Seeded(runs = 5)
     void nodeThatRestartsAtAnotherAddressIsFound(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 4);
+        SimulatedWorld world = faultFreeCluster(seed, 3, 4);
         SimulatedNode primary = world.nodes.get(0);
         primary.crash();
         primary.network = 1;
@@ -245,7 +245,7 @@ class ClusterSimulationTest {
 
     @Seeded(runs = 5)
     void announcedAddressCanBeWithdrawn(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 3);
+        SimulatedWorld world = faultFreeCluster(seed, 3, 3);
         SimulatedNode node = world.nodes.get(0);
         String seen = node.ip();
         node.announcedIp = "10.0.9.9";
@@ -266,7 +266,7 @@ class ClusterSimulationTest {
     /** The others know that it is back before it has read its data. */
     @Seeded(runs = 5)
     void loadingPrimaryIsNotReplacedImmediately(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 4);
+        SimulatedWorld world = faultFreeCluster(seed, 3, 4);
         SimulatedNode primary = world.nodes.get(0);
         primary.crash();
         world.run(1_000, () -> {});
@@ -284,7 +284,7 @@ class ClusterSimulationTest {
     /** It hears of that before it has read its data. */
     @Seeded(runs = 5)
     void keysOfASlotThatWasReassignedMeanwhileAreDeleted(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 3);
+        SimulatedWorld world = faultFreeCluster(seed, 3, 3);
         SimulatedNode former = world.nodes.get(0);
         SimulatedNode next = world.nodes.get(1);
         assertTrue(former.write(0, world.writes++));
@@ -303,7 +303,7 @@ class ClusterSimulationTest {
 
     @Seeded(runs = 5)
     void primaryThatLoadsTooLongIsReplaced(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 4);
+        SimulatedWorld world = faultFreeCluster(seed, 3, 4);
         SimulatedNode primary = world.nodes.get(0);
         primary.crash();
         primary.loadMillis = 15_000;
@@ -319,7 +319,7 @@ class ClusterSimulationTest {
     @Seeded(runs = 5)
     void laggingReplicaDelaysItsElectionSoThePrimaryCanReturn(long seed) {
         for (boolean comesBack : new boolean[] {true, false}) {
-            SimulatedWorld world = peaceful(seed, 3, 4);
+            SimulatedWorld world = faultFreeCluster(seed, 3, 4);
             SimulatedNode primary = world.nodes.get(0);
             SimulatedNode replica = world.nodes.get(3);
             replica.lagBytes = 100 << 20;
@@ -345,7 +345,7 @@ class ClusterSimulationTest {
     /** No majority is left that could vote. */
     @Seeded(runs = 5)
     void takeoverNeedsNoVotes(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 6);
+        SimulatedWorld world = faultFreeCluster(seed, 3, 6);
         for (int i = 0; i < 3; i++) {
             world.nodes.get(i).crash();
         }
@@ -368,7 +368,7 @@ class ClusterSimulationTest {
 
     @Seeded(runs = 5)
     void replicaMigratesToAnOrphanedPrimary(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 7); // the first has two replicas: nodes 3 and 6
+        SimulatedWorld world = faultFreeCluster(seed, 3, 7); // the first has two replicas: nodes 3 and 6
         world.nodes.get(4).crash();
         world.run(30_000, () -> {});
         String orphan = world.nodes.get(1).id();
@@ -384,7 +384,7 @@ class ClusterSimulationTest {
     /** Its replica has not heard that slots came, and has their keys. */
     @Seeded(runs = 5)
     void promotedReplicaAlsoOwnsRecentlyImportedSlots(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 6);
+        SimulatedWorld world = faultFreeCluster(seed, 3, 6);
         SimulatedNode source = world.nodes.get(0);
         SimulatedNode target = world.nodes.get(1);
         SimulatedNode replica = world.nodes.get(4);
@@ -411,7 +411,7 @@ class ClusterSimulationTest {
     /** The source may have resumed writes by then. */
     @Test
     void rejectsLateSlotHandoverWhenWallClockIsSetBack() {
-        SimulatedWorld world = peaceful(1, 3, 3);
+        SimulatedWorld world = faultFreeCluster(1, 3, 3);
         SimulatedNode source = world.nodes.get(0);
         SimulatedNode target = world.nodes.get(1);
         BitSet slots = new BitSet();
@@ -430,7 +430,7 @@ class ClusterSimulationTest {
     /** Else nobody could tell whether it has them. Once it has failed, the operator decides. */
     @Seeded(runs = 5)
     void aNodeThatMayTakeSlotsIsForgottenOnlyWhenItHasFailed(long seed) {
-        SimulatedWorld world = peaceful(seed, 4, 4);
+        SimulatedWorld world = faultFreeCluster(seed, 4, 4);
         SimulatedNode source = world.nodes.get(0);
         SimulatedNode target = world.nodes.get(1);
         BitSet slots = new BitSet();
@@ -448,7 +448,7 @@ class ClusterSimulationTest {
     /** It had told others that it took the slots, and the source has written to them since. */
     @Seeded(runs = 5)
     void aForgottenNodeThatJoinsAgainDoesNotGetTheSlots(long seed) {
-        SimulatedWorld world = peaceful(seed, 4, 4);
+        SimulatedWorld world = faultFreeCluster(seed, 4, 4);
         SimulatedNode source = world.nodes.get(0);
         SimulatedNode target = world.nodes.get(1);
         BitSet slots = new BitSet();
@@ -475,7 +475,7 @@ class ClusterSimulationTest {
     /** Such a node has no slots and no address, so it is never marked as failed. */
     @Seeded(runs = 5)
     void targetThatWasResetCanBeForgotten(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 4);
+        SimulatedWorld world = faultFreeCluster(seed, 3, 4);
         SimulatedNode source = world.nodes.get(0);
         SimulatedNode target = world.nodes.get(3);
         assertNull(SimulatedWorld.run(target, Operator::detach));
@@ -494,7 +494,7 @@ class ClusterSimulationTest {
     /** What changes is saved once a tick, and at once only where an epoch is new, or keys have come. */
     @Seeded(runs = 5)
     void manyEmptySlotsMoveWithoutASaveEach(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 3);
+        SimulatedWorld world = faultFreeCluster(seed, 3, 3);
         SimulatedNode source = world.nodes.get(0);
         SimulatedNode target = world.nodes.get(1);
         String from = source.id();
@@ -523,7 +523,7 @@ class ClusterSimulationTest {
     /** After a crash they would be missing, instead of being asked for where they are; in an empty slot they may be new there. */
     @Seeded(runs = 5)
     void slotIsMarkedOnDiskBeforeItsKeysMigrate(long seed) {
-        SimulatedWorld world = peaceful(seed, 3, 3);
+        SimulatedWorld world = faultFreeCluster(seed, 3, 3);
         SimulatedNode source = world.nodes.get(0);
         SimulatedNode target = world.nodes.get(1);
         assertTrue(source.write(2, world.writes++));

@@ -3,9 +3,9 @@ package io.cairn.server.command.hashes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.server.differential.Draw;
 import io.cairn.server.differential.Node;
 import io.cairn.server.differential.Subject;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -143,14 +143,14 @@ class FieldExpiryModelTest {
     }
 
     private void set(Node node, Random random, String key, int fields, String what) {
-        List<byte[]> args = new ArrayList<>(List.of(Draw.bytes("HSET"), Draw.bytes(key)));
+        List<byte[]> args = new ArrayList<>(List.of(Latin1.bytes("HSET"), Latin1.bytes(key)));
         long added = 0;
         Map<String, Field> hash = model.computeIfAbsent(key, k -> new LinkedHashMap<>());
         for (int left = random.nextInt(fields > 100 ? 100 : 3); left >= 0; left--) {
             String name = name(random, fields);
             String value = Integer.toString(random.nextInt(1000));
-            args.add(Draw.bytes(name));
-            args.add(Draw.bytes(value));
+            args.add(Latin1.bytes(name));
+            args.add(Latin1.bytes(value));
             added += hash.put(name, new Field(value, -1)) == null ? 1 : 0;
         }
         assertEquals(added, node.call(args.toArray(new byte[0][])), what);

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.command.CommandScript;
 import io.cairn.server.differential.Answers;
-import io.cairn.server.differential.Draw;
 import io.cairn.snapshot.rdb.Crc64;
+import io.cairn.testing.Latin1;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -318,7 +318,7 @@ class KeyCommandsTest extends CommandScript {
     void restoresWhatItDumped() {
         call("RPUSH l a b c");
         call("EXPIRE l 100");
-        byte[] payload = Draw.bytes(((String) call("DUMP l")).substring(1));
+        byte[] payload = Latin1.bytes(((String) call("DUMP l")).substring(1));
         assertEquals("+OK", restore(payload, "copy", "0"));
         assertEquals(List.of("$a", "$b", "$c"), call("LRANGE copy 0 -1"));
         assertEquals(-1L, call("TTL copy"));
@@ -335,7 +335,7 @@ class KeyCommandsTest extends CommandScript {
     @Test
     void refusesInvalidPayloads() {
         call("SET k v");
-        byte[] payload = Draw.bytes(((String) call("DUMP k")).substring(1));
+        byte[] payload = Latin1.bytes(((String) call("DUMP k")).substring(1));
         assertEquals("-ERR Invalid TTL value, must be >= 0", restore(payload, "x", "-1"));
         assertEquals("-ERR Invalid FREQ value, must be >= 0 and <= 255", restore(payload, "x", "0", "FREQ", "256"));
         assertEquals(SYNTAX, restore(payload, "x", "0", "FREQ", "1", "IDLETIME", "1"));
@@ -357,9 +357,10 @@ class KeyCommandsTest extends CommandScript {
     }
 
     private Object restore(byte[] payload, String key, String ttl, String... options) {
-        List<byte[]> args = new ArrayList<>(List.of(Draw.bytes("RESTORE"), Draw.bytes(key), Draw.bytes(ttl), payload));
+        List<byte[]> args =
+                new ArrayList<>(List.of(Latin1.bytes("RESTORE"), Latin1.bytes(key), Latin1.bytes(ttl), payload));
         for (String option : options) {
-            args.add(Draw.bytes(option));
+            args.add(Latin1.bytes(option));
         }
         return node.call(args.toArray(new byte[0][]));
     }

@@ -44,7 +44,7 @@ final class BackupIT {
     private Path restored;
 
     @BeforeEach
-    void nameFolders() {
+    void choosePaths() {
         archive = directory.resolve("archive");
         restored = directory.resolve("restored");
     }
@@ -233,12 +233,12 @@ final class BackupIT {
                 RespClient client = new RespClient(replica.port())) {
             first.succeed("SET", "a", "1");
             second.succeed("SET", "b", "1");
-            Await.awaitInStep(first, client);
+            Await.awaitInSync(first, client);
             Await.await("a base of it", () -> ToolRun.of("list", archive).out().contains(" 1 "));
             first.succeed("SET", "a", "2"); // stays unarchived: the segment is not full and the timeout is long
-            Await.awaitInStep(first, client);
+            Await.awaitInSync(first, client);
             client.succeed("REPLICAOF", "127.0.0.1", other.port());
-            Await.awaitInStep(second, client);
+            Await.awaitInSync(second, client);
             Await.await("another history", () -> histories() == 2);
             ToolRun.succeed("verify", archive);
             ToolRun.succeed("restore", archive, restored, "--before", "SET a 2");
@@ -429,13 +429,13 @@ final class BackupIT {
                 RespClient client = new RespClient(replica.port())) {
             first.succeed("SET", "a", "1");
             second.succeed("SET", "b", "x".repeat(200_000)); // so that offsets are far from those of the first
-            Await.awaitInStep(first, client);
+            Await.awaitInSync(first, client);
             Await.await("a base of it", () -> ToolRun.of("list", archive).out().contains(" 1 "));
             Files.delete(flag);
             first.succeed("SET", "a", "2");
-            Await.awaitInStep(first, client);
+            Await.awaitInSync(first, client);
             client.succeed("REPLICAOF", "127.0.0.1", other.port());
-            Await.awaitInStep(second, client);
+            Await.awaitInSync(second, client);
             String refused = client.call("BACKUP").toString();
             assertTrue(refused.contains("is not archived yet"), refused);
             Files.createFile(flag);

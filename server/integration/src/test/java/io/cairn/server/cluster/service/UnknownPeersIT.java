@@ -44,7 +44,7 @@ class UnknownPeersIT {
 
     @Test
     void cannotLockOutOtherNodes() throws IOException, InterruptedException {
-        List<Socket> strangers = new ArrayList<>();
+        List<Socket> unknownPeers = new ArrayList<>();
         try (RunningServer node = RunningServer.clusterNode();
                 RunningServer other = RunningServer.clusterNode()) {
             ClusterControl first = node.cluster();
@@ -52,11 +52,11 @@ class UnknownPeersIT {
             int busPort = first.topology().myself().busPort();
             byte[] half = halfOfHeartbeat();
             for (int i = 0; i < 600; i++) {
-                Socket stranger = new Socket(InetAddress.getLoopbackAddress(), busPort);
-                strangers.add(stranger);
+                Socket unknownPeer = new Socket(InetAddress.getLoopbackAddress(), busPort);
+                unknownPeers.add(unknownPeer);
                 if (i < 30) {
                     try {
-                        stranger.getOutputStream().write(half);
+                        unknownPeer.getOutputStream().write(half);
                     } catch (SocketException e) {
                         assertTrue(i > 0, "ended at once");
                     }
@@ -65,11 +65,11 @@ class UnknownPeersIT {
             second.meet("127.0.0.1", node.port(), busPort);
             String id = second.topology().myself().id();
             await("the nodes know each other", () -> first.topology().node(id) != null);
-            assertTrue(isEnded(strangers.get(0)));
-            assertTrue(isEnded(strangers.get(599)), "it has said nothing");
+            assertTrue(isEnded(unknownPeers.get(0)));
+            assertTrue(isEnded(unknownPeers.get(599)), "it has said nothing");
         } finally {
-            for (Socket stranger : strangers) {
-                stranger.close();
+            for (Socket unknownPeer : unknownPeers) {
+                unknownPeer.close();
             }
         }
     }

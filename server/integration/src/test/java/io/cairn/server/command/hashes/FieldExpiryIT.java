@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Answers;
-import io.cairn.server.differential.Draw;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.differential.Subject;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -80,9 +80,9 @@ final class FieldExpiryIT {
 
             assertEquals("+OK", replica.call("REPLICAOF", "NO", "ONE"));
             for (String key : List.of("small", "large")) {
-                byte[] payload = Draw.bytes(((String) replica.call("DUMP", key)).substring(1));
+                byte[] payload = Latin1.bytes(((String) replica.call("DUMP", key)).substring(1));
                 call(replica, List.of("DEL", key));
-                Object restored = replica.call(Draw.bytes("RESTORE"), Draw.bytes(key), Draw.bytes("0"), payload);
+                Object restored = replica.call(Latin1.bytes("RESTORE"), Latin1.bytes(key), Latin1.bytes("0"), payload);
                 assertEquals("+OK", restored);
             }
             assertEquals(changed, state(replica));
