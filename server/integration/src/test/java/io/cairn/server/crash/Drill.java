@@ -84,6 +84,7 @@ final class Drill implements AutoCloseable {
         await("Sentinels agree", () -> (told[0] = trio.primary()) > 0);
         int old = told[0];
         long snapshots = trio.snapshots(false);
+        String replicationId = Trio.replicationId(old);
         Outage current = new Outage(old);
         outage = current;
         if (kills) {
@@ -103,8 +104,11 @@ final class Drill implements AutoCloseable {
         long gapMillis = current.millis.get();
         (kills ? killedMillis : frozenMillis).add(gapMillis);
         LOG.info("trio={} killed={} gap_millis={} confirmed={}", trio, kills, gapMillis, confirmed.size());
-        assertEquals(
-                snapshots, trio.snapshots(false), () -> "snapshots that Cairns took of " + trio + trio.logExcerpts());
+        // If the Sentinels fail over twice and end at a Redis, it cannot resume the history of the first primary.
+        if (!trio.isForgottenByRedis(replicationId)) {
+            assertEquals(
+                    snapshots, trio.snapshots(false), () -> "full resyncs of Cairn in " + trio + trio.logExcerpts());
+        }
     }
 
     /** The old primary takes writes until a Sentinel tells it that it is none any more. */

@@ -187,7 +187,7 @@ final class Trio implements AutoCloseable {
 
     /** Waits until two nodes follow the third, and have what it has. */
     void awaitInSync() throws IOException, InterruptedException {
-        await("all nodes in step", () -> {
+        await("all nodes are in sync", () -> {
             long end = -1;
             int replicas = 0;
             for (int port : ports) {
@@ -203,6 +203,23 @@ final class Trio implements AutoCloseable {
             }
             return replicas == NODES - 1;
         });
+    }
+
+    /** Returns the current replication ID of a node. */
+    static String replicationId(int port) throws IOException {
+        try (RespClient client = new RespClient(port)) {
+            return client.text("INFO", "replication")
+                    .split("master_replid:", 2)[1]
+                    .substring(0, 40);
+        }
+    }
+
+    /** Whether the primary is a Redis that has forgotten the replication ID. Redis keeps only the last two. */
+    boolean isForgottenByRedis(String replicationId) {
+        return ports.stream()
+                .filter(this::isRedis)
+                .map(Trio::info)
+                .anyMatch(info -> info.contains("role:master") && !info.contains(replicationId));
     }
 
     private static String info(int port) {
