@@ -84,6 +84,7 @@ final class Drill implements AutoCloseable {
         await("Sentinels agree", () -> (told[0] = trio.primary()) > 0);
         int old = told[0];
         long snapshots = trio.snapshots(false);
+        long refusals = trio.unknownIdRefusals();
         String replicationId = Trio.replicationId(old);
         Outage current = new Outage(old);
         outage = current;
@@ -105,10 +106,11 @@ final class Drill implements AutoCloseable {
         (kills ? killedMillis : frozenMillis).add(gapMillis);
         LOG.info("trio={} killed={} gap_millis={} confirmed={}", trio, kills, gapMillis, confirmed.size());
         // If the Sentinels fail over twice and end at a Redis, it cannot resume the history of the first primary.
-        if (!trio.isForgottenByRedis(replicationId)) {
-            assertEquals(
-                    snapshots, trio.snapshots(false), () -> "full resyncs of Cairn in " + trio + trio.logExcerpts());
-        }
+        long unavoidable = trio.isForgottenByRedis(replicationId) ? trio.unknownIdRefusals() - refusals : 0;
+        assertEquals(
+                snapshots + unavoidable,
+                trio.snapshots(false),
+                () -> "full resyncs of Cairn in " + trio + trio.logExcerpts());
     }
 
     /** The old primary takes writes until a Sentinel tells it that it is none any more. */

@@ -3,6 +3,7 @@ package io.cairn.server.crash;
 import static io.cairn.testing.peer.Await.await;
 
 import io.cairn.testing.Processes;
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
@@ -208,9 +209,7 @@ final class Trio implements AutoCloseable {
     /** Returns the current replication ID of a node. */
     static String replicationId(int port) throws IOException {
         try (RespClient client = new RespClient(port)) {
-            return client.text("INFO", "replication")
-                    .split("master_replid:", 2)[1]
-                    .substring(0, 40);
+            return Await.field(client.text("INFO", "replication"), "master_replid");
         }
     }
 
@@ -246,6 +245,17 @@ final class Trio implements AutoCloseable {
             count += redis.get(i) == ofRedis
                     ? messages(i).filter(line -> line.contains(message)).count()
                     : 0;
+        }
+        return count;
+    }
+
+    /** Returns how many partial resyncs the Redis nodes have refused because they did not know the replication ID. */
+    long unknownIdRefusals() throws IOException {
+        long count = 0;
+        for (int i = 0; i < NODES; i++) {
+            count += messages(i)
+                    .filter(line -> line.contains("Replication ID mismatch"))
+                    .count();
         }
         return count;
     }
