@@ -54,6 +54,7 @@ public final class DiskEvictor {
 
     private volatile long maxBytes;
     private volatile boolean isNothingLeft;
+    private volatile boolean isRestUnreadable; // the keys that remain to be evicted are in corrupt blocks
     private long maxTableBytes; // this and the next two are guarded by this
     private boolean isStarted;
     private boolean hasThreads;
@@ -127,7 +128,9 @@ public final class DiskEvictor {
 
     /** Counting visits every database, so it only confirms what the eviction thread has seen. */
     private boolean isNothingEvictable(Evictor.Settings settings) {
-        return settings.order() == Evictor.Order.NONE || isNothingLeft && evictor.eligibleKeys(settings) == 0;
+        return settings.order() == Evictor.Order.NONE
+                || isRestUnreadable
+                || (isNothingLeft && evictor.eligibleKeys(settings) == 0);
     }
 
     /** Does a bounded amount of work and returns whether there is more. */
@@ -163,12 +166,15 @@ public final class DiskEvictor {
             } else if (settings.order() == Evictor.Order.SOONEST_EXPIRY) {
                 victims.clear(); // new keys may expire sooner
             }
-            throttles = excess <= 0 || eligibleKeys > 0;
+            isRestUnreadable = isEvicting
+                    && sweep(settings).isFruitless()
+                    && !keyspace.store().corruption().files().isEmpty();
+            throttles = excess <= 0 || (eligibleKeys > 0 && !isRestUnreadable);
             // A limit near the largest number must not overflow.
             long room = Math.min(limit - size.bytes(), Long.MAX_VALUE / 4);
             long slack = limit / SLACK_SHARE;
             size.pace(size.growth() + room, room + slack >= 0 ? size.growth() + room + slack : maxGrowth);
-            return isEvicting;
+            return isEvicting && !isRestUnreadable;
         } finally {
             if (!throttles) {
                 size.pace(Long.MAX_VALUE, Long.MAX_VALUE);
@@ -208,6 +214,8 @@ public final class DiskEvictor {
         long freed = evict(keyspace, size, table, hand.settings(), excess) + dropped.measure(keyspace);
         if (freed == 0) {
             LockSupport.parkNanos(this, WAIT_NANOS); // the keys are locked
+        } else {
+            hand.evicted();
         }
         lastFreedBytes += freed;
         return -freed / 2;

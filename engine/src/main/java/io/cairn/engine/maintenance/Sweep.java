@@ -39,6 +39,7 @@ final class Sweep {
     private boolean hasSelected; // in this revolution
     private double widening = 1; // grows if a revolution selects nothing, because the table only gives an estimate
     private int scanned;
+    private int fruitlessRevolutions;
 
     Sweep(Evictor.Settings settings) {
         this.settings = settings;
@@ -51,6 +52,16 @@ final class Sweep {
     /** The number of keys that the last call of {@link #next} has read. */
     int scanned() {
         return scanned;
+    }
+
+    /** Records that a selected key was evicted. */
+    void evicted() {
+        fruitlessRevolutions = 0;
+    }
+
+    /** Whether nothing was evicted although the selection has widened to all keys, as happens if they are unreadable. */
+    boolean isFruitless() {
+        return fruitlessRevolutions > MAX_SAMPLES;
     }
 
     /** Moves the hand back to the first key, which in the expiry index is the one that expires next. */
@@ -95,6 +106,7 @@ final class Sweep {
         }
         widening = hasSelected ? Math.max(1, widening / 2) : Math.min(MAX_SAMPLES, widening * 2);
         hasSelected = false;
+        fruitlessRevolutions = Math.min(fruitlessRevolutions, MAX_SAMPLES) + 1;
         rewind();
         return selected;
     }

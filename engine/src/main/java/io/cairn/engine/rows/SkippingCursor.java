@@ -1,6 +1,5 @@
 package io.cairn.engine.rows;
 
-import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -9,18 +8,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A forward scan that continues behind corrupt blocks, and reports the key ranges that it has left out.
  *
- * <p>RocksDB does not tell which keys a corrupt block covers. The scan treats keys as numbers, and searches for the
- * nearest one at which a seek succeeds: first with growing steps, and then by bisection. A reported range has all rows
- * that were left out, and may include intact ones from other files.
+ * <p>A reported range has all rows that were left out, and may include intact ones from other files.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class SkippingCursor implements AutoCloseable {
-    /** The search distinguishes keys by at most this many bytes. */
-    private static final int WIDTH_MAX = 256;
-
-    private static final int STEP_BITS = 4;
-
     private final Function<byte[], RowCursor> opener;
     private final byte[] to;
     private final BiConsumer<byte[], byte[]> skipped;
@@ -89,44 +81,13 @@ public final class SkippingCursor implements AutoCloseable {
         return cursor;
     }
 
-    private void resume(byte[] from) {
-        if (tryOpen(from)) {
-            return;
+    private void resume(byte[] start) {
+        byte[] from = start;
+        while (!tryOpen(from)) {
+            byte[] end = new CorruptRangeSearch(this::tryOpen, to).end(from);
+            skipped.accept(from, end);
+            from = end;
         }
-        int width = Math.min(WIDTH_MAX, from.length + Long.BYTES);
-        BigInteger start = new BigInteger(1, Arrays.copyOf(from, width));
-        BigInteger failing = start;
-        BigInteger readable = start.add(BigInteger.ONE);
-        for (int bits = STEP_BITS; !tryOpen(key(readable, width)); bits += STEP_BITS) {
-            failing = readable;
-            readable = start.add(BigInteger.ONE.shiftLeft(bits));
-        }
-        byte[] end = key(readable, width);
-        while (readable.subtract(failing).compareTo(BigInteger.ONE) > 0) {
-            BigInteger middle = readable.add(failing).shiftRight(1);
-            if (tryOpen(key(middle, width))) {
-                readable = middle;
-                end = key(middle, width);
-            } else {
-                failing = middle;
-            }
-        }
-        skipped.accept(from, end);
-        resume(end);
-    }
-
-    /** Returns the lowest key with the given number, or the end of the scan if that is lower. */
-    private byte[] key(BigInteger number, int width) {
-        if (number.bitLength() > width * Byte.SIZE) {
-            return to;
-        }
-        byte[] signed = number.setBit(width * Byte.SIZE).toByteArray(); // the leading bit preserves leading zeros
-        int end = signed.length;
-        while (end > 1 && signed[end - 1] == 0) {
-            end--;
-        }
-        byte[] key = Arrays.copyOfRange(signed, 1, end);
-        return Arrays.compareUnsigned(key, to) < 0 ? key : to;
     }
 
     /** Moves to the first row at or after a key. Returns false if that needs a corrupt block. */
