@@ -14,7 +14,7 @@ spec:
   replicas: {{ ternary .Values.nodesPerShard 1 $isReplicated }}
   # No node is ready without the others, so they must start together. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
-  # A replica is ready a moment before it counts for min-replicas-to-ack.
+  # Only a margin. Some versions of Kubernetes ignore it under Parallel, so a replica is not ready until it counts.
   minReadySeconds: {{ ternary 10 0 $isReplicated }}
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
   selector:

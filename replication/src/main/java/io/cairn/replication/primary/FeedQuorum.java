@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * commands, and after everything that was committed before the announcement. A probe waits for such a position
  * too, and then carries the highest pending number.
  *
- * <p>Any thread may call {@link #eligibility} and {@link #logged}.
+ * <p>Any thread may call {@link #eligibility}, {@link #report} and {@link #logged}.
  *
  * <p><i>Confined to the connection's thread.</i>
  */
@@ -47,6 +47,11 @@ public final class FeedQuorum {
     /** Whether the replica counts, and otherwise why not. */
     public Eligibility eligibility() {
         return leader.eligibility(follower);
+    }
+
+    /** The replica's latest report. */
+    public Report report() {
+        return follower.report();
     }
 
     /** The offset that the replica has confirmed, or -1 if it has confirmed none. */

@@ -6,6 +6,7 @@ import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Greeting;
+import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.wal.Subscription;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * The failover protocol on a replica's link. It asks the {@link Voter} whether to follow the other node, adopts that
  * node's announcements, confirms bytes as soon as they are logged, and echoes probes.
  *
- * <p><i>Confined to the link thread</i>, except for {@link #source} and {@link #refusal}.
+ * <p><i>Confined to the link thread</i>, except for {@link #source}, {@link #refusal},
+ * {@link #isExpectedToCount} and {@link #counts}.
  */
 final class LinkQuorum {
     private final Engine engine;
@@ -27,10 +29,11 @@ final class LinkQuorum {
     private final @Nullable Report donor;
     private volatile @Nullable Report source;
     private volatile @Nullable String refusal;
+    private volatile Greeting.@Nullable Role role; // that the other node had in the last handshake
+    private volatile @Nullable Epoch epoch; // adopted on this connection
 
     private @Nullable PeerChannel channel; // while the stream of a node that supports the protocol is received
     private @Nullable Subscription syncs;
-    private @Nullable Epoch epoch; // adopted on this connection
     private @Nullable Report reported;
     private long confirmed;
     private long probe; // received on this connection and not yet echoed, or 0
@@ -55,6 +58,26 @@ final class LinkQuorum {
         return refusal;
     }
 
+    /** Whether the other node is a primary whose writes wait for replicas, or is about to found a group. */
+    boolean isExpectedToCount(int acks) {
+        Greeting.Role other = role;
+        return voter.report().isSynchronous()
+                ? other == Greeting.Role.PRIMARY || other == Greeting.Role.CANDIDATE
+                : other == Greeting.Role.CANDIDATE && voter.mayLackCommittedWrites(acks, true);
+    }
+
+    /** Whether this node has caught up on this connection, and acknowledges as a member of every quorum. */
+    boolean counts() {
+        Epoch adopted = epoch;
+        Report own = voter.report();
+        Membership membership = own.membership();
+        return adopted != null
+                && membership != null
+                && voter.acknowledgeable(adopted) >= 0
+                && membership.quorums().stream()
+                        .allMatch(quorum -> quorum.members().contains(own.node()));
+    }
+
     boolean isInGroup() {
         return voter.state().group() != null;
     }
@@ -76,6 +99,7 @@ final class LinkQuorum {
             boolean hasTail = other != null && Objects.equals(other.group(), donor.group()) && !donor.isAheadOf(other);
             decision = hasTail ? Voter.Decision.FOLLOW : Voter.Decision.WAIT;
         }
+        role = reply == null ? null : reply.role();
         source = decision == Voter.Decision.FOLLOW ? other : null;
         refusal = decision == Voter.Decision.REFUSE ? refusal(reply) : null;
         return decision;
@@ -169,10 +193,11 @@ final class LinkQuorum {
     /** Confirms the bytes that were logged since the last call, and echoes the last probe. */
     void confirm() {
         PeerChannel open = channel;
-        if (epoch == null || open == null) {
+        Epoch adopted = epoch;
+        if (adopted == null || open == null) {
             return;
         }
-        long offset = voter.acknowledgeable(epoch);
+        long offset = voter.acknowledgeable(adopted);
         if (offset > confirmed) {
             confirmed = offset;
             open.send(Handshake.command("REPLCONF", "LOGGED", Long.toString(offset)));

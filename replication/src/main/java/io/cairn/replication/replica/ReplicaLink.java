@@ -189,6 +189,16 @@ public final class ReplicaLink {
         return quorum.refusal();
     }
 
+    /** Whether this link leads directly to a primary that waits for replicas, given this node's own N. */
+    public boolean isExpectedToCount(int acks) {
+        return quorum.isExpectedToCount(acks);
+    }
+
+    /** Whether this node has caught up with its primary since it connected, and acknowledges as a member. */
+    public boolean counts() {
+        return quorum.counts();
+    }
+
     // ---- life cycle
 
     /** Copies the WAL of a replica that is ahead of this candidate. Must be called before {@link #start}. */

@@ -151,7 +151,9 @@ public final class Server implements AutoCloseable {
                 engine, executor, configuration, this::port, waiters, pause, sessions, counters, tls);
         undo.add(replication::close);
         if (cluster != null) {
-            replication.inCluster(cluster::place);
+            replication.inCluster(cluster::place, cluster::failoverSetup);
+        } else {
+            replication.outsideCluster(broker);
         }
         saves = new SaveCommands(engine, dump);
         savePoints = new SavePoints(configuration, saves);

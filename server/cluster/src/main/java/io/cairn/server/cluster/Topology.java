@@ -1,5 +1,6 @@
 package io.cairn.server.cluster;
 
+import io.cairn.replication.quorum.Survival;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -33,6 +34,7 @@ public final class Topology {
     private final ClusterNode myself;
     private final Map<String, ClusterNode> nodes = new HashMap<>();
     private final @Nullable ClusterNode[] owners = new ClusterNode[SLOTS];
+    private final List<String> voters = new ArrayList<>();
     private final boolean votes;
     private final Map<Integer, String> migrating;
     private final Map<Integer, String> importing;
@@ -66,6 +68,9 @@ public final class Topology {
         this.currentEpoch = currentEpoch;
         slots.forEach((id, owned) -> {
             ClusterNode owner = known(id);
+            if (!owned.isEmpty()) {
+                voters.add(id);
+            }
             for (int from = owned.nextSetBit(0); from >= 0; ) {
                 int end = owned.nextClearBit(from);
                 Arrays.fill(owners, from, end, owner);
@@ -134,6 +139,29 @@ public final class Topology {
      */
     public boolean isPlain(int slot) {
         return plain.get(slot);
+    }
+
+    /**
+     * Returns what the cluster could do if this node failed as a primary. It is meant to replace a primary with slots
+     * that replicates synchronously, and any other if it has three primaries and a replica that may stand for election.
+     *
+     * @param doMembersVote whether the members of this shard vote, rather than the primaries
+     */
+    public Survival.Setup failoverSetup(boolean isSynchronous, boolean doMembersVote) {
+        boolean hasCandidates =
+                nodes.values().stream().anyMatch(node -> node.is(NodeFlag.REPLICA) && !node.is(NodeFlag.NO_FAILOVER));
+        long remaining = voters.stream()
+                .filter(id -> !id.equals(myself.id()) && isWorking(id))
+                .count();
+        return new Survival.Setup(
+                votes && (isSynchronous || hasCandidates && voters.size() > 2),
+                doMembersVote || remaining > voters.size() / 2,
+                id -> !isOutsideShard(id) && isWorking(id));
+    }
+
+    private boolean isWorking(String id) {
+        ClusterNode node = known(id);
+        return !node.is(NodeFlag.SUSPECTED) && !node.is(NodeFlag.FAILED) && !node.is(NodeFlag.NO_ADDRESS);
     }
 
     /** Returns the target node ID of each migrating slot. */

@@ -25,12 +25,14 @@ record Health(List<Problem> problems) {
     private static final int STALE_SECONDS = 10;
     private static final long RENEWAL_SECONDS = 14 * 86_400;
 
-    /** The problems that make the server not ready: data is missing or stale, or storage has failed. */
+    /** The problems that make the server not ready: data is missing or stale, storage has failed, or its shard cannot rely on it yet. */
     private static final Set<String> UNREADY = Set.of(
             "loading",
             "storage_failure",
             "cluster_down",
+            "joining",
             "reads_held",
+            "replica_not_counting",
             "link_down",
             "replica_disk_too_small",
             "replica_synchronizes",
@@ -108,6 +110,7 @@ record Health(List<Problem> problems) {
         asPrimary(snapshot, found);
         replicaCheck(snapshot, found);
         quorum(snapshot, found);
+        joining(snapshot, found);
         resources(snapshot, found);
         storeSize(snapshot, found);
         backups(snapshot, found);
@@ -294,13 +297,8 @@ record Health(List<Problem> problems) {
                     "quorum_pending",
                     "Writes are rejected until this primary has confirmed with its replicas that it has all acknowledged writes.",
                     "This is normal for a moment after a restart or a promotion. If it persists, start the nodes in the INFO field quorum_waits_for. If they are gone for good, run QUORUM FORCE.");
-        } else if (snapshot.has("quorum_failover_lacks")) {
-            warning(
-                    found,
-                    "failover_impossible",
-                    "If this primary failed now, no successor could be elected without the members "
-                            + snapshot.text("quorum_failover_lacks") + ".",
-                    "Start them, or attach a new replica in their place.");
+        } else if (snapshot.has("failover_obstacle")) {
+            failover(snapshot, found);
         }
         if (snapshot.number("apply_throttled") == 1) {
             warning(
@@ -315,6 +313,47 @@ record Health(List<Problem> problems) {
                     "reads_held",
                     "All reads wait until replicas have confirmed this primary's data.",
                     "Connect the replicas, or lower min-replicas-to-ack. With linearizable-reads, upgrade the replicas that have probes=no in INFO replication.");
+        }
+    }
+
+    private static void failover(InfoValues snapshot, List<Problem> found) {
+        String obstacle = snapshot.text("failover_obstacle");
+        String consequence;
+        String remedy;
+        if (obstacle.equals("members_absent")) {
+            consequence = "writes would not resume without the members " + snapshot.text("quorum_failover_lacks");
+            remedy =
+                    "Start or repair them, or attach a new replica in their place. INFO replication shows why a connected replica does not count.";
+        } else if (obstacle.equals("too_few_voters")) {
+            consequence = "the cluster would have no majority to elect a successor";
+            remedy =
+                    "Start the primaries that are down. With fewer than three shards, the members of a shard vote only if no known node is Redis, Valkey or an earlier release.";
+        } else if (snapshot.number("quorum_acks") > 0) {
+            consequence = "writes would not resume, because that takes " + (snapshot.number("quorum_acks") + 1)
+                    + " replicas that count, and it has " + snapshot.number("counting_replicas");
+            remedy = "Add a replica. INFO replication shows why a connected replica does not count.";
+        } else {
+            consequence = "no replica could succeed it";
+            remedy = "Start or add a replica that may be promoted, and wait for its resync.";
+        }
+        warning(found, "failover_impossible", "If this primary failed now, " + consequence + ".", remedy);
+    }
+
+    private static void joining(InfoValues snapshot, List<Problem> found) {
+        if (snapshot.number("cluster_joining") == 1) {
+            warning(
+                    found,
+                    "joining",
+                    "This node is not part of a shard yet: it has no slots, no primary and no replica that counts.",
+                    "Run cairn join or CLUSTER REPLICATE. If it is the primary of a new shard, attach its replicas.");
+        }
+        if (snapshot.has("not_counting_reason")) {
+            warning(
+                    found,
+                    "replica_not_counting",
+                    "This replica does not count for min-replicas-to-ack (" + snapshot.text("not_counting_reason")
+                            + ").",
+                    "Stop no other node of the shard until it has caught up. If this persists, see its other problems and its line in the primary's INFO replication.");
         }
     }
 

@@ -90,9 +90,6 @@ final class QuorumInfo {
         fields.add("quorum_holds_reads", holdsReads(status) ? 1 : 0);
         fields.add("linearizable_reads", probes.isActive() ? 1 : 0);
         fields.add("read_probes_sent", probes.sent());
-        if (!status.missedInFailover().isEmpty()) {
-            fields.add("quorum_failover_lacks", String.join(",", status.missedInFailover()));
-        }
         if (!status.awaited().isEmpty()) {
             fields.add("quorum_waits_for", String.join(",", status.awaited()));
         }

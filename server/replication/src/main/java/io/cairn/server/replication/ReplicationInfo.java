@@ -43,9 +43,10 @@ final class ReplicationInfo {
         this.quorum = new QuorumInfo(engine, replication);
     }
 
-    InfoSection section(ReplicaChecks checks) {
+    InfoSection section(FailoverInfo survival, ReplicaChecks checks) {
         return new InfoSection("Replication", true, fields -> {
             fields(fields);
+            survival.addTo(fields);
             checks.addTo(fields);
         });
     }

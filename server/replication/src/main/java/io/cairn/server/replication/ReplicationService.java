@@ -9,6 +9,7 @@ import io.cairn.replication.Replication;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.quorum.Eligibility;
+import io.cairn.replication.quorum.Survival;
 import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.server.blocking.Waiters;
@@ -23,12 +24,15 @@ import io.cairn.server.execution.Pause;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.persistence.DumpFile;
+import io.cairn.server.pubsub.Broker;
 import io.cairn.server.replication.check.ReplicaChecks;
 import io.cairn.server.session.Sessions;
+import io.cairn.server.session.Topic;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.tls.Tls;
 import io.cairn.wal.TaskThreads;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -60,6 +64,7 @@ public final class ReplicationService implements AutoCloseable {
     private final ReplicaCatchUp lastWrites;
     private final ReplicaChecks checks;
     private volatile Supplier<QuorumSettings.@Nullable InCluster> cluster = () -> null;
+    private volatile Supplier<Survival.Setup> setup = () -> Survival.Setup.outsideCluster(false);
     private final Waiters waiters;
 
     /**
@@ -201,9 +206,16 @@ public final class ReplicationService implements AutoCloseable {
                 : Eligibility.ELIGIBLE;
     }
 
-    /** Sets the source of this node's place in the cluster. */
-    public void inCluster(Supplier<QuorumSettings.@Nullable InCluster> place) {
+    /** Sets the sources of this node's place in the cluster, and of what the cluster would do if this node failed. */
+    public void inCluster(Supplier<QuorumSettings.@Nullable InCluster> place, Supplier<Survival.Setup> failoverSetup) {
         cluster = place;
+        setup = failoverSetup;
+    }
+
+    /** Makes this node expect an automatic failover while a Sentinel monitors it, which its subscription reveals. */
+    public void outsideCluster(Broker broker) {
+        Topic hello = new Topic(Topic.Kind.CHANNEL, "__sentinel__:hello".getBytes(StandardCharsets.US_ASCII));
+        setup = () -> Survival.Setup.outsideCluster(broker.subscribers(hello) > 0);
     }
 
     private @Nullable String nodeId() {
@@ -253,7 +265,11 @@ public final class ReplicationService implements AutoCloseable {
 
     /** Returns the Replication section of INFO. */
     public InfoSection section() {
-        return new ReplicationInfo(engine, replication, failover, configuration).section(checks);
+        return new ReplicationInfo(engine, replication, failover, configuration)
+                .section(
+                        new FailoverInfo(
+                                replication, engine.context().committed(), () -> cluster.get(), () -> setup.get()),
+                        checks);
     }
 
     /** Returns the replication fields of the Stats section of INFO. */

@@ -5,6 +5,7 @@ import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.Replication;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Report;
+import io.cairn.replication.quorum.Survival;
 import io.cairn.replication.replica.LinkState;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.server.cluster.ClusterControl;
@@ -202,6 +203,11 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     public QuorumSettings.InCluster place() {
         Topology now = control.topology();
         return new QuorumSettings.InCluster(now.myself().id(), now.myself().shardId(), now.votes());
+    }
+
+    /** Returns what the cluster could do if this node failed as a primary. */
+    public Survival.Setup failoverSetup() {
+        return control.topology().failoverSetup(engine.context().committed().required() > 0, control.doMembersVote());
     }
 
     /** Called once the data is loaded and replication has assumed the configured role. */
