@@ -181,6 +181,7 @@ public final class CommandBatch {
         clear();
         held.release();
         access.close();
+        context.steps().mayBeOvertaken();
         changes.clear();
     }
 
@@ -636,7 +637,9 @@ public final class CommandBatch {
             row = withValue ? complete(entry) : metas.untrimmed(entry, access);
         } else {
             held.awaitPublication(hash);
+            context.steps().mayBeOvertaken();
             row = access.meta(hash, namespace, key, withValue, mode.isQuiet());
+            context.steps().mayBeOvertaken();
         }
         dependencies.read(namespace, hash, row, entry);
         return row;

@@ -201,6 +201,7 @@ final class HeldStripes {
     }
 
     private boolean take(int stripe) {
+        context.steps().mayBeOvertaken();
         if (stripes.tryTake(stripe, owner)) {
             if (count == held.length) {
                 held = Arrays.copyOf(held, count * 2);

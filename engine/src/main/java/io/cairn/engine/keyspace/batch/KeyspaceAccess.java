@@ -37,6 +37,7 @@ final class KeyspaceAccess {
 
     void open() {
         if (!exclusive && dryRun == null) {
+            context.steps().mayBeOvertaken();
             context.keyspaceLock.enter(owner);
         }
         open = true;

@@ -12,4 +12,7 @@ public interface StepObserver {
 
     /** Called when a step is reached. */
     void at(Step step);
+
+    /** Called where a batch takes or releases a lock, or reads a key. Tests delay the thread there. */
+    default void mayBeOvertaken() {}
 }

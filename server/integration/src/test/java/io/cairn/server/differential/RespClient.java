@@ -54,22 +54,32 @@ public final class RespClient implements Subject {
 
     /** Sends all of these commands before it reads the first answer. */
     public List<Object> pipeline(List<String[]> commands) {
+        send(commands);
+        List<Object> answers = new ArrayList<>(commands.size());
+        for (int i = 0; i < commands.size(); i++) {
+            answers.add(next());
+        }
+        return answers;
+    }
+
+    /** Sends commands without reading their replies. */
+    public void send(List<String[]> commands) {
         try {
             for (String[] words : commands) {
                 send(Arrays.stream(words).map(Latin1::bytes).toArray(byte[][]::new));
             }
             out.flush();
-            List<Object> answers = new ArrayList<>(commands.size());
-            for (int i = 0; i < commands.size(); i++) {
-                answers.add(read());
-            }
-            return answers;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** What comes next without having been asked for: messages to a subscriber. */
+    /** Whether a message is a push of RESP3 rather than a reply. */
+    public static boolean isPush(Object message) {
+        return message instanceof Typed typed && typed.type == '>';
+    }
+
+    /** Reads the next reply or message. */
     public Object next() {
         try {
             return read();
