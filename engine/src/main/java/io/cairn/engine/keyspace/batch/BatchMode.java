@@ -64,6 +64,12 @@ public final class BatchMode {
         return expireAtMillis != MetaRow.NO_EXPIRY && expireAtMillis <= expiryClockMillis();
     }
 
+    /** Whether a key or one of its fields has expired. */
+    boolean hidesPartOf(byte[] row) {
+        long firstFieldMillis = MetaRow.fieldsExpireAtMillis(row);
+        return isHidden(row) || (firstFieldMillis != MetaRow.NO_EXPIRY && firstFieldMillis <= expiryClockMillis());
+    }
+
     long nowMillis() {
         return nowMillis;
     }

@@ -181,16 +181,17 @@ public final class BatchNeeds {
     /**
      * Locks the stripe of a key.
      *
-     * @throws WouldBlockException if another batch holds it; the command must be aborted
+     * @throws WouldBlockException if another batch holds it, or if the command's time is too early for the key; the
+     *     command must be aborted
      */
     public void require(int db, byte[] key) {
-        boolean isNew = batch.isolation().isNew(db, key);
+        if (batch.holds(db, key)) {
+            return;
+        }
         if (!batch.tryLock(db, key)) {
             throw new WouldBlockException(new Key(new DbKey(db, key)));
         }
-        if (isNew) {
-            batch.isolation().locked(db, key);
-        }
+        batch.isolation().locked(db, key);
     }
 
     /**

@@ -31,8 +31,12 @@ import org.jspecify.annotations.Nullable;
  *       until the commit, so the row that {@link #write} returns matches the store, and counts are exact.
  *   <li>A command handler specifies only the new state of keys ({@link #set}) and rows. Counts, the expiry index and
  *       the garbage marks of dropped versions are derived at commit from each key's old and new state.
- *   <li>Reads take no locks but wait while the key is being published, so a committed batch is seen atomically. A
- *       collection stored in rows is read under its stripe, which {@link #read} takes.
+ *   <li>A batch with changes takes effect at its commit, so it also holds the stripes of the keys that it has read
+ *       since its first change ({@link #tryLockForRead}).
+ *   <li>Other reads take no locks but wait while the key is being published, so a committed batch is seen atomically.
+ *       {@link #read} takes the stripe if one row cannot give the answer: for a collection stored in rows, and for an
+ *       expired key or field, which the holder of the stripe may have renewed in time.
+ *   <li>The keyspace lock is not released during a read. If the stripe is not free, the command is retried.
  * </ul>
  *
  * <p>The next class on the write path is {@link Keyspace}.
@@ -360,6 +364,24 @@ public final class CommandBatch {
         return needsNoStripes() || held.tryTake(KeyHash.of(namespace(db, key), key));
     }
 
+    /** Whether the batch has changes or announcements, which take effect only when it commits. */
+    public boolean hasEffects() {
+        return isDirty() || events.size() > 0;
+    }
+
+    /**
+     * Takes the stripe of a key that a read-only command is about to read in a batch that {@link #hasEffects}. The value
+     * is then still current when those take effect.
+     *
+     * @return false if the batch must commit first, because another batch holds the stripe, or because the command would
+     *     see a change that may still fail
+     */
+    public boolean tryLockForRead(int db, byte[] key) {
+        int namespace = namespace(db, key);
+        int hash = KeyHash.of(namespace, key);
+        return metas.find(hash, namespace, key) == null && (needsNoStripes() || held.tryTake(hash));
+    }
+
     /**
      * Locks the stripes of the keys, waiting as long as necessary. The batch must hold no stripes, as it does right
      * after {@link #begin}.
@@ -442,11 +464,14 @@ public final class CommandBatch {
 
     /**
      * Returns a key's meta row for reading, or null if the key does not exist or has expired (except in streaming
-     * mode). If the value is stored in rows, the key's stripe is held from then on.
+     * mode). If the value is stored in rows, or it or one of its fields has expired, the key's stripe is held from then
+     * on.
      *
-     * <p>In a write command, this also deletes an expired key whose stripe is held, as {@link #write} does. The
+     * <p>In a write command, this also deletes an expired key whose stripe was already held, as {@link #write} does. The
      * command's writes may depend on the key being absent, and a node that replays the WAL sees an expired key until it
      * is deleted.
+     *
+     * @throws WouldBlockException if another batch holds a stripe that is needed; the command must be aborted
      */
     public byte @Nullable [] read(int db, byte[] key) {
         return counted(db, key, peek(db, key, true));
@@ -487,15 +512,18 @@ public final class CommandBatch {
         int namespace = namespace(db, key);
         int hash = KeyHash.of(namespace, key);
         byte[] row = lookup(namespace, key, hash, withValue);
-        if (row != null && MetaRow.inRows(row) && !holds(hash)) {
-            lockForRead(hash);
+        boolean locks = row != null && (MetaRow.inRows(row) || mode.hidesPartOf(row)) && !holds(hash);
+        if (locks) {
+            if (!held.tryTake(hash)) {
+                throw new WouldBlockException(new BatchNeeds.Key(new DbKey(db, key)));
+            }
             row = lookup(namespace, key, hash, withValue);
         }
         if (row == null || !mode.isHidden(row)) {
             accessed(hash, row, mode.isQuiet());
             return row;
         }
-        return writing && holds(hash) ? write(db, key) : null;
+        return writing && !locks ? write(db, key) : null;
     }
 
     /** Records an access for eviction on disk. The in-memory store does that itself. */
@@ -608,6 +636,11 @@ public final class CommandBatch {
             if (entry.original != null && store.copiesRows()) {
                 wants.countLoaded(entry.original);
             }
+        } else if (entry.db != db) { // after SWAPDB, so the commit would notify the wrong database's watchers
+            if (entry.touched()) {
+                entry.notifyChanges(context.watches());
+            }
+            entry.db = db;
         }
         dependencies.read(namespace, hash, entry.row, entry);
         return entry;
@@ -645,22 +678,6 @@ public final class CommandBatch {
         return row;
     }
 
-    /**
-     * Locks the stripe of a collection in rows for reading, committing the batch's earlier commands if it has to wait.
-     */
-    private void lockForRead(int hash) {
-        if (!held.tryTake(hash)) {
-            if (isUnitChanged() || log.effects() > 0) {
-                throw new IllegalStateException("a unit in progress must already have locked its keys");
-            }
-            commit();
-            begin(mode.nowMillis());
-            if (!held.take(hash, access.isOnEventLoop())) {
-                throw WouldBlockException.INSTANCE;
-            }
-        }
-    }
-
     /** Returns whether the thread may block, which an event loop may do only in exclusive mode. */
     public boolean mayWaitForDisk() {
         return access.mayWaitForDisk();
@@ -693,8 +710,7 @@ public final class CommandBatch {
     }
 
     /**
-     * Returns how often the batch has committed or been abandoned, which shows whether a command caused a commit (see
-     * {@link #read}).
+     * Returns how often the batch has committed or been abandoned, which shows whether a command caused a commit.
      */
     public long cycle() {
         return cycle;

@@ -39,11 +39,6 @@ final class HeldStripes {
         return take(Stripes.of(hash));
     }
 
-    /** Locks the stripe of a hash, waiting as long as necessary. Returns false if an event loop's wait times out. */
-    boolean take(int hash, boolean onLoop) {
-        return takeEach(new int[] {hash}, onLoop ? this::awaitShortly : stripe -> await(stripe, Long.MAX_VALUE)) < 0;
-    }
-
     /** Locks the stripes of the hashes, waiting as long as necessary. */
     void takeAll(int[] hashes) {
         takeEach(hashes, stripe -> await(stripe, Long.MAX_VALUE));

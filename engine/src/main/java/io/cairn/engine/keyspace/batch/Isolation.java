@@ -1,6 +1,7 @@
 package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.WouldBlockException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -15,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  *       them.
  *   <li><b>The clock</b> is frozen when the unit begins, after its declared keys are locked. An undeclared key that is
  *       locked later may have been written by a unit that read a later time. A unit that reads the clock is then
- *       retried with that key locked in advance, so the times that are stored in a key never decrease.
+ *       retried with that key locked in advance, so the times that are stored in a key never decrease. So is any command
+ *       whose undeclared key has expired since the command began, because another client may have seen it expired.
  * </ul>
  *
  * <p><i>Confined to the batch's thread.</i>
@@ -70,18 +72,32 @@ public final class Isolation {
         return frozenMicros;
     }
 
-    /** Whether {@link #locked} must be called once the key is locked. */
-    boolean isNew(int db, byte[] key) {
-        return active && lateKey == null && !batch.holds(db, key);
-    }
-
-    /** Notes that the unit has locked an undeclared key. */
+    /** Notes that a command has locked an undeclared key. */
     void locked(int db, byte[] key) {
+        if (mayHaveExpiredMeanwhile(db, key)) {
+            throw new WouldBlockException(new BatchNeeds.Key(new DbKey(db, key)));
+        }
+        if (!active || lateKey != null) {
+            return;
+        }
         long latest = latestReadMicros.get();
         if (latest > frozenMicros && latest <= wallMicros()) { // if the system clock was set back, a retry cannot help
             lateKey = new DbKey(db, key);
             checkClock();
         }
+    }
+
+    /** A hash records only the earliest deadline of its fields, so any field that has expired counts. */
+    private boolean mayHaveExpiredMeanwhile(int db, byte[] key) {
+        long began = batch.mode().expiryClockMillis();
+        long now = batch.context().clock().wallMillis();
+        byte[] row = began == batch.nowMillis() && began < now ? batch.readStored(db, key) : null;
+        if (row == null) {
+            return false;
+        }
+        long ofKey = MetaRow.expireAtMillis(row);
+        long ofFields = MetaRow.fieldsExpireAtMillis(row);
+        return (ofKey > began && ofKey <= now) || (ofFields != MetaRow.NO_EXPIRY && ofFields <= now);
     }
 
     private void checkClock() {

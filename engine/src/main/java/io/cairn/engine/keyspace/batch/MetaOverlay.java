@@ -30,7 +30,7 @@ final class MetaOverlay {
     /** One key with its stored meta row and its current row in the batch. */
     static final class Entry implements UndoLog.Target {
         final int hash;
-        final int db;
+        int db; // changes if the batch swaps databases and loads the key again
         final int namespace;
         final byte[] key;
         final byte @Nullable [] original;
@@ -105,6 +105,12 @@ final class MetaOverlay {
 
         boolean touched() {
             return touches > 0;
+        }
+
+        /** Notifies the watchers of a key that was touched. */
+        void notifyChanges(Watches watches) {
+            boolean isOnlyDeleted = row == null && touches == 1;
+            watches.notifyChanges(db, key, isOnlyDeleted ? Watches.Watcher::deleted : Watches.Watcher::modified);
         }
 
         /** Writes the change to the meta row and the expiry index. {@code left} is the key's final row, or null. */
@@ -326,8 +332,7 @@ final class MetaOverlay {
         for (int i = 0; i < size; i++) {
             Entry entry = ordered[i];
             if (entry.touched()) {
-                watches.notifyChanges(
-                        entry.db, entry.key, entry.row == null ? Watches.Watcher::deleted : Watches.Watcher::modified);
+                entry.notifyChanges(watches);
                 modified.add(entry.key);
             }
             if (entry.addedKeys() != 0 || Entry.expireAtMillis(entry.row) != Entry.expireAtMillis(entry.original)) {

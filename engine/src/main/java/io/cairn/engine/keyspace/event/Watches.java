@@ -26,7 +26,7 @@ public final class Watches {
         /** A watched key was modified. */
         void modified();
 
-        /** A watched key was deleted, possibly by expiry. */
+        /** A watched key was deleted, possibly by expiry, and not modified otherwise. */
         default void deleted() {
             modified();
         }

@@ -75,15 +75,16 @@ public final class BlockedClientServer {
     /**
      * Ends the current unit and then serves the clients whose keys became ready since the mark.
      *
+     * @return whether a client was served whose command writes
      * @throws WouldBlockException if that requires waiting; the caller must roll back to the mark and retry the command
      *     when the need can be met
      */
-    public void endUnit(CommandBatch.Mark since) {
+    public boolean endUnit(CommandBatch.Mark since) {
         if (waiters.none()) {
             batch.endUnit();
-        } else {
-            serve(batch.whole().isChanged() ? waiters.keys() : batch.changedKeys(since));
+            return false;
         }
+        return serve(batch.whole().isChanged() ? waiters.keys() : batch.changedKeys(since));
     }
 
     /**
@@ -101,6 +102,7 @@ public final class BlockedClientServer {
                 return blocker;
             }
             try {
+                batch.begin(); // it may have waited for the keys
                 batch.beginUnit(false);
                 serve(List.of(new DbKey(db, key)));
                 batch.commit();
@@ -116,7 +118,7 @@ public final class BlockedClientServer {
     }
 
     /** Ends the unit that changed the keys, and serves the clients blocked on those that are now ready. */
-    private void serve(Iterable<DbKey> changed) {
+    private boolean serve(Iterable<DbKey> changed) {
         try {
             collect(changed);
             if (!ready.isEmpty()) {
@@ -135,11 +137,14 @@ public final class BlockedClientServer {
             claimed.clear();
             throw e;
         }
+        boolean hasWritten = false;
         for (Waiter waiter : claimed) {
+            hasWritten |= waiter.command().is(Flag.WRITE);
             waiter.served();
             batch.whenEnded(waiter);
         }
         claimed.clear();
+        return hasWritten;
     }
 
     private void collect(Iterable<DbKey> changed) {

@@ -39,8 +39,15 @@ public final class CommandRunner {
         }
         Session session = call.caller() instanceof Session client ? client : null;
         call.batch().mode().quiet(session != null && session.noTouch());
+        Tracking tracking = session == null ? null : session.tracking();
+        if (tracking != null) {
+            tracking.reads(command, call);
+        }
         Reply reply = session != null && session.importSource() ? runImporting(handler, call) : handler.run(call);
         call.finish();
+        if (tracking != null) {
+            tracking.hasRead(command, call);
+        }
         return reply;
     }
 
@@ -79,10 +86,6 @@ public final class CommandRunner {
             if (isMonitored && MonitorFeed.isReportedFirst(entry)) {
                 MonitorFeed.report(batch, session, entry, args);
                 isMonitored = false;
-            }
-            Tracking tracking = session.tracking();
-            if (tracking != null) {
-                tracking.reads(entry, session.db(), args);
             }
             Reply reply = call(entry.command(), new Call(batch, session.db(), args, session));
             if (isMonitored) {

@@ -236,7 +236,10 @@ final class PooledRun implements Recipient {
         if (!needsExclusive && entry.is(Flag.OFF_LOOP) && entry.is(Flag.ADMIN) && entry.onlyKey() == 0) {
             worker.commit();
             batch.wants().grantHeap(Long.MAX_VALUE); // SAVE reads all rows, one at a time, and cannot be retried
-            return answered(worker, worker.runLocked(session, entry, request.args()));
+            Reply reply = worker.runLocked(session, entry, request.args());
+            if (reply != null || !(worker.need() instanceof BatchNeeds.Key)) { // DEBUG OBJECT may need a lock
+                return answered(worker, reply);
+            }
         }
         while (!needsExclusive) {
             boolean avoidsDisk = avoidsDisk(worker, request);

@@ -3,6 +3,7 @@ package io.cairn.server.execution;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.ack.Dependency;
+import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.rows.Need;
@@ -46,12 +47,15 @@ import org.slf4j.LoggerFactory;
  * <p>Locks are held until the commit. EXEC counts as one command: it locks its queued and watched keys, so no
  * intermediate state is visible.
  *
+ * <p>A batch with changes takes effect at its commit. A read joins it only with the lock of its key, and only if the
+ * batch has not written that key; otherwise the batch commits first.
+ *
  * <p>Commands share a batch while it is young, so that a client waiting for a contended key does not pay for one commit
  * per command. A pool thread commits an old batch before the next command, because that command may wait for the disk
  * while other clients wait for the batch's locks. Event loops never wait, and commit at the end of each iteration. A
  * command may also commit by itself (MIGRATE, or an exclusive command), which changes the batch's cycle.
  *
- * <p>The next steps in the request path are the command's handler (for SET, in {@code command.strings.Values}) and
+ * <p>The next steps in the request path are the command's handler (for SET, in {@code StringValueCommands}) and
  * {@link CommandBatch}, which collects the changes.
  *
  * <p><i>Confined to its thread.</i>
@@ -133,7 +137,12 @@ public final class Worker implements Committer {
      * @return the reply, or null if the command must wait
      */
     public @Nullable Reply run(Session session, CommandTable.Entry entry, byte[][] args, List<DbKey> more) {
-        return runUnless(lock(session, entry, args, more), session, entry, args);
+        Reply reply = runUnless(lock(session, entry, args, more), session, entry, args);
+        if (reply == null && need instanceof BatchNeeds.Key held && entry.onlyKey() > 0 && more.isEmpty()) {
+            commit(); // A read without a lock has found that it needs one, and only an empty batch may wait.
+            return run(session, entry, args, List.of(held.key()));
+        }
+        return reply;
     }
 
     /** Like {@link #run}, but with the locks of all keys. Only for pool threads. */
@@ -158,11 +167,12 @@ public final class Worker implements Committer {
         if (batch.isOpen()) {
             boolean joins = author == null
                     && !batch.wants().isFull()
-                    && !isApart(session, entry, args)
+                    && !isAuthor(session, entry, args)
                     && !requirements.needsCommit(session, entry)
                     && (!batch.mayWaitForDisk() || Stopwatch.nanos() - begunNanos < YOUNG_NANOS)
                     && tryLock(session, entry, args);
             if (joins) {
+                batch.begin(); // Another batch may have seen one of the keys expire since the previous command.
                 return null;
             }
             commit();
@@ -176,20 +186,13 @@ public final class Worker implements Committer {
         return blocker;
     }
 
-    /** Whether a tracking client's command needs a new batch, one without pending invalidations for that client. */
-    private boolean isApart(Session session, CommandTable.Entry entry, byte[][] args) {
-        Tracking tracking = session.tracking();
-        return tracking != null
-                && (isAuthor(tracking, session, entry, args)
-                        || tracking.readsUninvalidated(entry, batch, session.db(), args));
-    }
-
     /**
      * Whether the command is committed in a batch of its own, so that the client receives the invalidations for its own
      * writes directly after the reply or, with NOLOOP, not at all.
      */
-    private boolean isAuthor(Tracking tracking, Session session, CommandTable.Entry entry, byte[][] args) {
-        if (!requirements.mayChange(entry)) {
+    private boolean isAuthor(Session session, CommandTable.Entry entry, byte[][] args) {
+        Tracking tracking = session.tracking();
+        if (tracking == null || !requirements.mayChange(entry)) {
             return false;
         }
         return tracking.mode().broadcast()
@@ -197,21 +200,26 @@ public final class Worker implements Committer {
                 : tracking.mayChangeOwn(entry, session.db(), args);
     }
 
-    /** Locks the keys if no other batch holds any of them. On failure, some may remain locked. */
+    /** Locks the keys if the command can run in the open batch. On failure, some may remain locked. */
     private boolean tryLock(Session session, CommandTable.Entry entry, byte[][] args) {
-        if (!entry.locks() && !requirements.isExec(entry)) {
+        boolean isLateRead = !requirements.mayChange(entry) && entry.onlyKey() != 0 && batch.hasEffects();
+        if (!isLateRead && !entry.locks() && !requirements.isExec(entry)) {
             return true;
         }
         int only = entry.onlyKey();
         if (only > 0) {
-            return only >= args.length || batch.tryLock(session.db(), args[only]);
+            return only >= args.length || tryLock(session.db(), args[only], isLateRead);
         }
         for (DbKey key : requirements.keys(batch.databases(), session, entry, args)) {
-            if (!batch.tryLock(key.db(), key.key())) {
+            if (!tryLock(key.db(), key.key(), isLateRead)) {
                 return false;
             }
         }
-        return true;
+        return !isLateRead || !entry.isExclusive(args); // SORT_RO finds the keys of its patterns only while it runs
+    }
+
+    private boolean tryLock(int db, byte[] key, boolean isLateRead) {
+        return isLateRead ? batch.tryLockForRead(db, key) : batch.tryLock(db, key);
     }
 
     /**
@@ -241,8 +249,7 @@ public final class Worker implements Committer {
     }
 
     private Reply runHandler(Session session, CommandTable.Entry entry, byte[][] args) {
-        Tracking tracking = session.tracking();
-        author = tracking != null && isAuthor(tracking, session, entry, args) ? session : null;
+        author = isAuthor(session, entry, args) ? session : null;
         long start = Stopwatch.nanos();
         long cycle = batch.cycle();
         CommandBatch.Mark mark = batch.mark();
@@ -265,11 +272,10 @@ public final class Worker implements Committer {
                 isMonitored = false;
             }
             Call call = new Call(batch, db, args, session);
-            if (tracking != null) {
-                tracking.reads(entry, db, args);
-            }
             reply = CommandRunner.call(entry.command(), call);
-            serving.endUnit(mark);
+            if (serving.endUnit(mark)) {
+                author = null; // NOLOOP must not hide the writes of the clients that were served
+            }
             if (ends) {
                 transactions.succeeded(batch, session);
             }
@@ -307,9 +313,6 @@ public final class Worker implements Committer {
         }
         if (isMonitored) {
             MonitorFeed.report(batch, session, entry, args);
-        }
-        if (tracking != null) {
-            tracking.ran(entry);
         }
         accounts.ran(batch, session, entry, args, reply, start);
         return reply;
@@ -397,14 +400,17 @@ public final class Worker implements Committer {
     public void answer(Recipient client, Reply reply, boolean isUncommitted) {
         Session session = client.session();
         boolean wanted = session.replies() == Session.Replies.ON || session.wantsReply();
-        if (!wanted && !(reply instanceof Reply.Push) && !(reply instanceof Reply.Several)) {
-            return;
+        if (wanted || reply instanceof Reply.Push || reply instanceof Reply.Several) {
+            ReplyBuffer out = client.out();
+            long start = out.position();
+            ReplyEncoder.write(out, reply, session.protocol());
+            if (isUncommitted) {
+                uncommitted.add(client, start);
+            }
         }
-        ReplyBuffer out = client.out();
-        long start = out.position();
-        ReplyEncoder.write(out, reply, session.protocol());
-        if (isUncommitted) {
-            uncommitted.add(client, start);
+        Tracking tracking = session.tracking();
+        if (tracking != null) {
+            tracking.answered(reply);
         }
     }
 

@@ -384,7 +384,6 @@ final class ClientRun {
 
     /** Writes the reply that the client was waiting for and runs the requests after it. */
     private void answerAndResume(long durablePosition, Runnable answer) {
-        loop.renewTime(); // the pool used a later time, and an expired key must not reappear
         connection.endWaiting();
         if (connection.isGone()) {
             return;

@@ -291,13 +291,6 @@ final class Loop {
         return batchMillis;
     }
 
-    /** Sets the time of the open batch to the current time. */
-    void renewTime() {
-        if (worker.batch().isOpen()) {
-            worker.batch().begin();
-        }
-    }
-
     /**
      * Returns the condition that throttles a publisher, or null. It waits up to one second for full push queues to
      * drain, or briefly when clients use much of the heap.

@@ -1,11 +1,13 @@
 package io.cairn.server.session;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.event.Watches;
+import io.cairn.server.command.Call;
+import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
@@ -25,6 +27,10 @@ import org.jspecify.annotations.Nullable;
  * read an old value therefore gets an invalidation, always after the reply that contained the value. An invalidated key
  * is no longer tracked until it is read again. In {@link Mode#broadcast} mode no keys are tracked, and every change to
  * a key with a registered prefix is reported.
+ *
+ * <p>A commit reports its keys after all its commands have run. So that a read is not lost that followed the write, its
+ * key stays tracked ({@link #hasRead}). The reply to a read that had blocked can be overtaken by later invalidations,
+ * so it is followed by one of its own ({@link #answered}).
  *
  * <p>A writer is answered only after the invalidations have been sent, so a client that knows of the reply cannot find
  * the old value in a cache. A client gets the invalidations for its own writes directly after the reply.
@@ -66,6 +72,7 @@ public final class Tracking implements Watches.Observer {
     /** A tracked key. */
     private final class TrackedKey implements Watches.Watcher {
         private final DbKey key;
+        private volatile boolean wasReadAfterWrite; // in the batch that is about to commit
 
         TrackedKey(DbKey key) {
             this.key = key;
@@ -77,7 +84,9 @@ public final class Tracking implements Watches.Observer {
 
         @Override
         public void modified() {
-            if (forget(this) && !isLoop()) {
+            boolean stays = wasReadAfterWrite;
+            wasReadAfterWrite = false;
+            if ((stays || forget(this)) && !isLoop()) {
                 invalidate(key(), true);
             }
         }
@@ -95,6 +104,8 @@ public final class Tracking implements Watches.Observer {
     private volatile Mode mode;
     private volatile boolean isBroken;
     private @Nullable Boolean caching; // the CLIENT CACHING setting for the next command
+    private boolean isCachingNew; // CLIENT CACHING itself has not been answered yet
+    private List<DbKey> blockedOn = List.of(); // the keys of a read that has blocked
 
     /**
      * Starts tracking.
@@ -138,6 +149,7 @@ public final class Tracking implements Watches.Observer {
     /** Sets whether the keys that the next command reads are tracked. */
     public void caching(boolean next) {
         caching = next;
+        isCachingNew = !session.transaction().isOpen();
     }
 
     /** Number of tracked keys. */
@@ -161,14 +173,59 @@ public final class Tracking implements Watches.Observer {
     // ---- the client's commands
 
     /** Tracks the keys that a command is about to read. Above the limit, some keys are invalidated. */
-    public void reads(CommandTable.Entry entry, int db, byte[][] args) {
-        Mode now = mode;
-        boolean isWanted = now.optIn() ? Boolean.TRUE.equals(caching) : !now.optOut() || caching == null;
-        // A script's keys are tracked by the commands that read them.
-        if (isWanted && !now.broadcast() && entry.is(Flag.READONLY) && !entry.is(Flag.RUNS_SCRIPT)) {
-            entry.command().eachKey(db, args, (key, of) -> track(of, key));
+    public void reads(Command command, Call call) {
+        if (mayCache(command) && !mode.broadcast()) {
+            command.eachKey(call.db(), call.args(), (key, db) -> track(new DbKey(db, ByteBuffer.wrap(key))));
             enforceLimit();
         }
+    }
+
+    /** Is called after a command has run, before its batch commits. */
+    public void hasRead(Command command, Call call) {
+        if (!mayCache(command)) {
+            return;
+        }
+        List<DbKey> read = new ArrayList<>(1);
+        command.eachKey(call.db(), call.args(), (key, db) -> read.add(new DbKey(db, ByteBuffer.wrap(key))));
+        if (call.waiting() != null) {
+            blockedOn = read;
+        }
+        for (DbKey key : read) {
+            TrackedKey tracked = call.batch().isTouched(key.db(), key.bytes().array()) ? keys.get(key) : null;
+            if (tracked != null) {
+                tracked.wasReadAfterWrite = true;
+            }
+        }
+    }
+
+    /** Whether the client may cache the reply. A script's keys are tracked by the commands that read them. */
+    private boolean mayCache(Command command) {
+        Mode now = mode;
+        boolean isWanted = now.optIn() ? Boolean.TRUE.equals(caching) : !now.optOut() || caching == null;
+        return isWanted && command.is(Flag.READONLY) && !command.is(Flag.RUNS_SCRIPT);
+    }
+
+    /** Is called after the reply to each request, also to one that was refused. That uses up CLIENT CACHING. */
+    public void answered(Reply reply) {
+        if (!isCachingNew && !session.transaction().isOpen()) {
+            caching = null;
+        }
+        isCachingNew = false;
+        List<DbKey> woken = blockedOn;
+        blockedOn = List.of();
+        if (woken.isEmpty() || reply instanceof Reply.NullArray || reply instanceof Reply.Error) {
+            return;
+        }
+        for (DbKey key : woken) {
+            byte[] name = key.bytes().array();
+            if (!mode.broadcast()) {
+                track(key);
+            }
+            if (!mode.broadcast() || mode.prefixes().stream().anyMatch(prefix -> begins(name, prefix))) {
+                invalidate(Reply.array(List.of(Reply.bulk(name))), false);
+            }
+        }
+        enforceLimit();
     }
 
     /** Invalidates tracked keys until their number is within the limit; from any thread. */
@@ -184,46 +241,20 @@ public final class Tracking implements Watches.Observer {
 
     /** Whether a write command may change a key that this client tracks, as far as is known before execution. */
     public boolean mayChangeOwn(CommandTable.Entry entry, int db, byte[][] args) {
-        return !entry.is(Flag.WRITE) || !entry.locks() || isAny(entry, db, args, this::isTracked);
-    }
-
-    private boolean isTracked(int db, byte[] key) {
-        return keys.containsKey(new DbKey(db, ByteBuffer.wrap(key)));
-    }
-
-    /** Whether a command would read a key that the batch has changed but not yet invalidated. */
-    public boolean readsUninvalidated(CommandTable.Entry entry, CommandBatch batch, int db, byte[][] args) {
-        return !mode.broadcast() && isAny(entry, db, args, batch::isTouched);
-    }
-
-    private interface KeyTest {
-        boolean test(int db, byte[] key);
-    }
-
-    private static boolean isAny(CommandTable.Entry entry, int db, byte[][] args, KeyTest test) {
-        boolean[] any = new boolean[1];
-        entry.command().eachKey(db, args, (key, of) -> any[0] |= test.test(of, key));
+        boolean[] any = {!entry.is(Flag.WRITE) || !entry.locks()};
+        entry.command().eachKey(db, args, (key, of) -> any[0] |= keys.containsKey(new DbKey(of, ByteBuffer.wrap(key))));
         return any[0];
     }
 
-    /** Resets the CLIENT CACHING setting after a command. */
-    public void ran(CommandTable.Entry entry) {
-        if (caching != null
-                && !session.transaction().isOpen()
-                && !entry.command().name().equals("client|caching")) {
-            caching = null;
-        }
-    }
-
-    private void track(int db, byte[] key) {
-        DbKey named = new DbKey(db, ByteBuffer.wrap(key));
+    private void track(DbKey named) {
+        byte[] key = named.bytes().array();
         TrackedKey noted = new TrackedKey(named);
         if (keys.putIfAbsent(named, noted) == null) {
             heapBytes.addAndGet(KEY_BYTES + key.length);
             if (keys.size() > peakKeys) {
                 peakKeys = keys.size();
             }
-            watches.add(db, key, noted);
+            watches.add(named.db(), key, noted);
         }
     }
 

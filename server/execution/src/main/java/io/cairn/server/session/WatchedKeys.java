@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The keys that a session watches, and whether one of them was modified since.
  *
- * <p>A key that expires counts as modified, unless it had expired already when it was watched.
+ * <p>A key that expires or is deleted counts as modified only if it existed, and had not expired, when it was watched.
  *
  * <p><i>Confined to the thread that runs the session's commands.</i>
  */
@@ -21,7 +21,7 @@ public final class WatchedKeys {
     /** Heap overhead of a watched key, here and in the watch table, excluding its bytes. */
     private static final int KEY_BYTES = 300;
 
-    private record Key(boolean expired, Watches.Watcher watcher) {}
+    private record Key(boolean existed, Watches.Watcher watcher) {}
 
     private record Name(int db, ByteBuffer bytes) {
         byte[] array() {
@@ -38,8 +38,8 @@ public final class WatchedKeys {
             modified = true;
         }
 
-        /** Returns a watcher for an already expired key, whose deletion is not a modification. */
-        Watches.Watcher ofExpired() {
+        /** Returns a watcher for an absent key. It may have an expired row, whose deletion is not a modification. */
+        Watches.Watcher ofAbsent() {
             return new Watches.Watcher() {
                 @Override
                 public void modified() {
@@ -89,10 +89,10 @@ public final class WatchedKeys {
             notice = current;
             watches = in;
         }
-        boolean expired = isExpired(batch, db, key);
-        Watches.Watcher watcher = expired ? current.ofExpired() : current;
+        boolean exists = exists(batch, db, key);
+        Watches.Watcher watcher = exists ? current : current.ofAbsent();
         in.add(db, key, watcher);
-        keys.put(watched, new Key(expired, watcher));
+        keys.put(watched, new Key(exists, watcher));
         heapBytes += KEY_BYTES + key.length;
     }
 
@@ -114,20 +114,20 @@ public final class WatchedKeys {
         }
         for (Map.Entry<Name, Key> key : keys.entrySet()) {
             Name name = key.getKey();
-            if (!key.getValue().expired() && isExpired(batch, name.db(), name.array())) {
+            if (key.getValue().existed() && !exists(batch, name.db(), name.array())) {
                 return true;
             }
         }
         return false;
     }
 
-    private static boolean isExpired(CommandBatch batch, int db, byte[] key) {
+    private static boolean exists(CommandBatch batch, int db, byte[] key) {
         byte[] row = batch.readStored(db, key);
         if (row == null) {
             return false;
         }
         long expireAtMillis = MetaRow.expireAtMillis(row);
-        return expireAtMillis != MetaRow.NO_EXPIRY && expireAtMillis <= batch.nowMillis();
+        return expireAtMillis == MetaRow.NO_EXPIRY || expireAtMillis > batch.nowMillis();
     }
 
     /** Adds the keys to a list of keys to lock. */

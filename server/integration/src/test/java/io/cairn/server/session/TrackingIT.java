@@ -99,8 +99,19 @@ final class TrackingIT {
             b set k 10
             a <
             a client trackinginfo
+            a client caching no
+            a get
+            a get k
+            b set k 11
+            a <
             a client tracking off
             a client tracking on noloop
+            a multi
+            a set k 0
+            a get k
+            a exec
+            b set k 1
+            a <
             a get k
             a set k 1
             b set k 2

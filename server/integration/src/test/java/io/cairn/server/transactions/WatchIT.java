@@ -222,6 +222,9 @@ final class WatchIT {
             SET k v | GET k
             SET k v | EVAL "redis.call('set', 'k', 'v')" 0
             SET k v | EVAL "return 1" 1 k
+            SET x v | EVAL "redis.call('set', 'k', 'v') redis.call('del', 'k')" 0
+            SET x v | EVAL "local c = redis.call c('select', 1) c('del', 'k') c('swapdb', 0, 1) c('select', 0) c('set', 'k', 'v')" 0
+            SET x v | EVAL "local c = redis.call c('del', 'k') c('swapdb', 0, 1) c('select', 1) c('set', 'k', 'v')" 0
             """;
 
     @Test
@@ -243,6 +246,8 @@ final class WatchIT {
             SET k v | SWAPDB 0 1
             SET k v PX 1 | SWAPDB 0 1
             SET k v | FLUSHALL
+            DEL k | DEL k
+            DEL k | EVAL redis.call('set','k','v')redis.call('del','k') 0
             """;
 
     @Test
