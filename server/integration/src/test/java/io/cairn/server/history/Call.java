@@ -1,0 +1,26 @@
+package io.cairn.server.history;
+
+import java.util.List;
+
+/**
+ * A request with its outcome, as a client saw it.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param replies the reply to each command as words, or else {@link #REFUSED} or {@link #ABORTED}
+ * @param sentMicros a time of the servers' clock before the request was sent
+ * @param answeredMicros a time after its reply was received
+ */
+record Call(
+        int client, boolean onReplica, Request request, List<String> replies, long sentMicros, long answeredMicros) {
+    /** The WAL append failed, so the request had no effect. */
+    static final List<String> REFUSED = List.of("(refused)");
+
+    /** EXEC found that a watched key was modified. */
+    static final List<String> ABORTED = List.of("(aborted)");
+
+    /** Whether this call must take effect before one of another client. A replica may lag behind its primary. */
+    boolean precedes(Call other) {
+        return answeredMicros < other.sentMicros && (onReplica || !other.onReplica);
+    }
+}
