@@ -47,11 +47,13 @@
     <errorprone.version>2.42.0</errorprone.version>
     <gson.version>2.14.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <jcstress.version>0.16</jcstress.version>
     <jedis.version>8.0.2</jedis.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <lettuce.version>7.7.0.RELEASE</lettuce.version>
+    <lincheck.version>3.7</lincheck.version>
     <logback.version>1.5.38</logback.version>
     <hash4j.version>0.31.0</hash4j.version>
     <lz4.version>1.12.1</lz4.version>
@@ -390,6 +392,19 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
+      </dependency>
+      <!-- Lincheck (MPL 2.0) and jcstress (GPL 2 with the Classpath exception) are for tests only. -->
+      <dependency>
+        <groupId>org.jetbrains.lincheck</groupId>
+        <artifactId>lincheck</artifactId>
+        <version>${lincheck.version}</version>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.openjdk.jcstress</groupId>
+        <artifactId>jcstress-core</artifactId>
+        <version>${jcstress.version}</version>
+        <scope>test</scope>
       </dependency>
       <dependency>
         <groupId>redis.clients</groupId>

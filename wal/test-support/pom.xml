@@ -36,5 +36,11 @@
       <artifactId>bcpkix-jdk18on</artifactId>
       <scope>provided</scope>
     </dependency>
+    <!-- Only modules with model checks need it. -->
+    <dependency>
+      <groupId>org.jetbrains.lincheck</groupId>
+      <artifactId>lincheck</artifactId>
+      <scope>provided</scope>
+    </dependency>
   </dependencies>
 </project>

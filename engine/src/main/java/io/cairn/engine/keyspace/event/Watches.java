@@ -8,6 +8,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A commit notifies watchers before it releases the keys' stripes. A session that holds the stripes of its watched
  * keys has therefore seen every earlier modification.
+ *
+ * <p>{@link #none} is never true once a registration has returned. It must not ask a {@code ConcurrentHashMap} for its
+ * size, which is updated only after other threads can see and join a new entry.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -83,9 +88,12 @@ public final class Watches {
 
     private final Map<Key, Set<Watcher>> watchers = new ConcurrentHashMap<>();
 
+    /** The keys in {@link #watchers}. A key is counted before its first watcher is visible, until its last is removed. */
+    private final AtomicInteger watchedKeys = new AtomicInteger();
+
     private final List<Listener> listeners = new CopyOnWriteArrayList<>();
     private final Set<Observer> observers = ConcurrentHashMap.newKeySet();
-    private final Set<Observer> ofAllKeys = ConcurrentHashMap.newKeySet();
+    private final Set<Observer> ofAllKeys = new CopyOnWriteArraySet<>();
 
     /** The iterations in progress that follow concurrent changes. */
     public final List<KeyListener> keyListeners = new CopyOnWriteArrayList<>();
@@ -130,6 +138,9 @@ public final class Watches {
         watchers.compute(key(db, key), (k, known) -> {
             Set<Watcher> all = known == null ? ConcurrentHashMap.newKeySet() : known;
             all.add(watcher);
+            if (known == null) {
+                watchedKeys.incrementAndGet();
+            }
             return all;
         });
     }
@@ -138,12 +149,17 @@ public final class Watches {
     public void remove(int db, byte[] key, Watcher watcher) {
         watchers.computeIfPresent(key(db, key), (k, all) -> {
             all.remove(watcher);
-            return all.isEmpty() ? null : all;
+            if (!all.isEmpty()) { // exact, because the set changes only under the lock of its entry
+                return all;
+            }
+            watchedKeys.decrementAndGet();
+            return null;
         });
     }
 
+    /** Returns whether a commit has no watcher, observer of keys or key listener to notify. */
     public boolean none() {
-        return watchers.isEmpty() && ofAllKeys.isEmpty() && keyListeners.isEmpty();
+        return watchedKeys.get() == 0 && ofAllKeys.isEmpty() && keyListeners.isEmpty();
     }
 
     /** Notifies the observers of all keys. */
