@@ -34,6 +34,7 @@ public final class Pause {
 
     private volatile @Nullable State state;
     private volatile boolean changesRole;
+    private volatile boolean isOn; // one field, so that a reader finds no gap between overlapping pauses
 
     /** Creates the unpaused state. */
     public Pause() {}
@@ -44,16 +45,19 @@ public final class Pause {
         state = now == null
                 ? new State(untilMillis, all)
                 : new State(Math.max(now.untilMillis(), untilMillis), all || now.all());
+        isOn = true;
     }
 
     /** Ends the pause if there is one. */
     public synchronized void end() {
         state = null;
+        isOn = changesRole;
     }
 
     /** Pauses or resumes writes for a failover, independently of other pauses. */
-    public void changesRole(boolean on) {
+    public synchronized void changesRole(boolean on) {
         changesRole = on;
+        isOn = on || state != null;
     }
 
     /** Whether writes are paused for a failover. */
@@ -62,7 +66,7 @@ public final class Pause {
     }
 
     /** Ends the pause if its deadline has passed; called periodically. */
-    public void tick(long nowMillis) {
+    public synchronized void tick(long nowMillis) {
         State now = state;
         if (now != null && nowMillis >= now.untilMillis()) {
             end();
@@ -71,25 +75,30 @@ public final class Pause {
 
     /** Whether a pause is in effect. */
     public boolean isOn() {
-        return state != null || changesRole;
+        return isOn;
     }
 
     /** Returns the condition that the command must wait for, or null. {@code batch} must be open. */
     public @Nullable Hold hold(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
-        State now = state;
         EngineContext context = batch.context();
         boolean onlyReads = entry.is(Flag.READONLY) && !entry.is(Flag.MAY_REPLICATE);
         // An event loop has let a pooled command through. Checking again would starve it behind the faster writers.
         boolean slow =
                 !onlyReads && (batch.mayWaitForDisk() ? context.keyspace().isBehind() : isStalled(context, entry));
-        if (now == null && !slow && !changesRole || session.kind() == Session.Kind.REPLICA) {
+        if (!isOn && !slow || session.kind() == Session.Kind.REPLICA) {
             return null;
+        }
+        State now;
+        boolean isFailover;
+        synchronized (this) {
+            now = state;
+            isFailover = changesRole;
         }
         boolean writes = writes(batch, entry, args) || writes(batch, session.transaction(), entry);
         if (now != null && (now.all() || writes)) {
             return new Hold(() -> !now.equals(state));
         }
-        if (changesRole && writes) {
+        if (isFailover && writes) {
             return new Hold(() -> !changesRole);
         }
         return slow && writes ? new Hold(() -> !isStalled(context, entry)) : null;
