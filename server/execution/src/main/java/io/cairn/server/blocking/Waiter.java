@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   waiting --claim--> claimed --serve--> ended
  *      ^                  |
- *      +-----release------+
+ *      +--start, release--+
  *   waiting --end--> ended
  * </pre>
  *
@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * meanwhile, and no two batches serve the same client. Events for a claimed client take effect when the claim is
  * released: a pending timeout or unblock ends the wait, and keys that other batches made ready are offered again. A
  * served client receives its reply when the batch is committed.
+ *
+ * <p>A new client is claimed by its own batch until it is in the table under all its keys. If it ended earlier, the
+ * keys that are added afterwards would never be removed.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -57,7 +60,7 @@ final class Waiter implements Suspension, Outcome {
     private final BlockRequest waiting;
     private final Deferral deferral;
 
-    private State state = State.WAITING;
+    private State state = State.CLAIMED;
     private @Nullable Ending late;
     private Set<ByteBuffer> missed = Set.of();
     private @Nullable Runnable timer;
@@ -77,19 +80,16 @@ final class Waiter implements Suspension, Outcome {
                         + (long) KEY_BYTES * waiting.keys().size());
     }
 
-    /** Defers the client's reply and starts the timeout. */
+    /** Defers the client's reply, starts the timeout, and releases the initial claim. */
     void start() {
         session.defer(deferral);
         if (waiting.millis() > 0) {
             Runnable started = session.wire().after(waiting.millis(), () -> end(TIMED_OUT));
             synchronized (this) {
                 timer = started;
-                if (state != State.ENDED) {
-                    return;
-                }
             }
-            started.run();
         }
+        release(); // no other batch has missed the client, because this one holds the stripes of its keys
     }
 
     /** Schedules a recheck of a key, replacing any earlier one. */

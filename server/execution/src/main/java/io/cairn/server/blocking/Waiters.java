@@ -98,6 +98,23 @@ public final class Waiters {
 
     /** Blocks a client whose command found no data in {@code batch}, which holds the lock stripes of its keys. */
     Waiter add(CommandBatch batch, Session session, Command command, BlockRequest waiting) {
+        Waiter waiter = register(session, command, waiting);
+        batch.whenEnded(new Outcome() {
+            @Override
+            public void committed(long offset) {
+                unblockIfUnservable(waiter); // the empty result is now final
+            }
+
+            @Override
+            public void failed(StorageException failure) {
+                waiter.refuse(Reply.error(String.valueOf(failure.getMessage()))); // a deletion may have failed
+            }
+        });
+        return waiter;
+    }
+
+    /** Enters a client into the table under all its keys, and starts its wait. */
+    Waiter register(Session session, Command command, BlockRequest waiting) {
         Waiter waiter = new Waiter(this, arrivals.incrementAndGet(), session, command, waiting);
         count.incrementAndGet();
         if (waiting.noticesLoss()) {
@@ -111,17 +128,6 @@ public final class Waiters {
             });
         }
         waiter.start();
-        batch.whenEnded(new Outcome() {
-            @Override
-            public void committed(long offset) {
-                unblockIfUnservable(waiter); // the empty result is now final
-            }
-
-            @Override
-            public void failed(StorageException failure) {
-                waiter.refuse(Reply.error(String.valueOf(failure.getMessage()))); // a deletion may have failed
-            }
-        });
         return waiter;
     }
 
