@@ -49,7 +49,7 @@ public final class CommittedOffset {
         int @Nullable [] keyHashes(Keyspace keyspace);
     }
 
-    private final PendingKeys keys = new PendingKeys();
+    private final PendingKeys keys;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final ReadProbes probes = new ReadProbes(this::isActive, this::notifyListeners);
     private boolean primary = true; // guarded by this
@@ -65,7 +65,13 @@ public final class CommittedOffset {
     private volatile long everything; // the ticket that all reads depend on
     private volatile Abandoned abandoned = new Abandoned(0, 0, 0);
 
-    public CommittedOffset() {}
+    public CommittedOffset() {
+        this(new PendingKeys());
+    }
+
+    CommittedOffset(PendingKeys keys) {
+        this.keys = keys;
+    }
 
     // ---- configuration and replication
 

@@ -16,6 +16,7 @@ final class PendingKeys {
     private static final int SLOT_BYTES = 2 * Long.BYTES;
     private static final int HEAP_FRACTION = 32;
 
+    private final int minSlots;
     private final int maxSlots;
     private volatile AtomicLongArray table =
             new AtomicLongArray(2); // pairs of ticket and hash; ticket 0 is a free slot
@@ -23,11 +24,13 @@ final class PendingKeys {
     private long fullUntil; // the table is at its limit, and nothing can be dropped before this ticket is committed
 
     PendingKeys() {
-        this((int) Math.min(1 << 22, Runtime.getRuntime().maxMemory() / HEAP_FRACTION / SLOT_BYTES));
+        this(MIN_SLOTS, (int) Math.min(1 << 22, Runtime.getRuntime().maxMemory() / HEAP_FRACTION / SLOT_BYTES));
     }
 
-    PendingKeys(int maxSlots) {
-        this.maxSlots = Math.max(MIN_SLOTS, Integer.highestOneBit(maxSlots));
+    /** Creates a table with these limits of its size. {@code minSlots} must be a power of two, and at least 2. */
+    PendingKeys(int minSlots, int maxSlots) {
+        this.minSlots = minSlots;
+        this.maxSlots = Math.max(minSlots, Integer.highestOneBit(maxSlots));
     }
 
     /** Returns the last ticket that was stored for the hash, or 0. A committed ticket may have been dropped. */
@@ -76,7 +79,7 @@ final class PendingKeys {
             fullUntil = highest;
             return false;
         }
-        int slots = Math.min(maxSlots, Math.max(MIN_SLOTS, 8 * Integer.highestOneBit(pending)));
+        int slots = Math.min(maxSlots, Math.max(minSlots, 8 * Integer.highestOneBit(pending)));
         AtomicLongArray next = new AtomicLongArray(2 * slots);
         for (int at = 0; at < old.length(); at += 2) {
             if (old.getPlain(at) > committed) {

@@ -173,7 +173,7 @@ final class CommittedOffsetTest {
 
     @Test
     void rejectsKeysAtItsLimitUntilTheyAreCommitted() {
-        PendingKeys keys = new PendingKeys(4096);
+        PendingKeys keys = new PendingKeys(4096, 4096);
         int stored = 0;
         while (keys.put(hash(stored + 1), stored + 1, 0)) {
             stored++;

@@ -1,0 +1,115 @@
+package io.cairn.engine.keyspace.lock;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.testing.interleaving.ModelCheck;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jetbrains.lincheck.datastructures.Operation;
+import org.jetbrains.lincheck.datastructures.Param;
+import org.jetbrains.lincheck.datastructures.ThreadIdGen;
+import org.jetbrains.lincheck.datastructures.Validate;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Checks that {@link KeyspaceLock} and {@link Stripes} exclude each other's holders and never deadlock, in each way in
+ * which batches combine them. Time does not pass here, so {@link KeyspaceLockTest} has the timeouts of the gate.
+ */
+class KeyspaceLockInterleavingTest {
+    private static final int MAX_THREADS = 3;
+
+    @Test
+    void twoThreadsExcludeEachOther() {
+        new ModelCheck(2, 2, 12, 100).assertInvariants(Batches.class);
+    }
+
+    @Test
+    void threeThreadsExcludeEachOther() {
+        new ModelCheck(MAX_THREADS, 1, 12, 100).assertInvariants(Batches.class);
+    }
+
+    /** Each thread has a batch. Lincheck numbers the threads from 1, and gives 0 and one more to the other phases. */
+    @Param(name = "thread", gen = ThreadIdGen.class)
+    public static final class Batches {
+        private static final int STRIPE = 7;
+
+        private final KeyspaceLock lock = new KeyspaceLock();
+        private final Stripes stripes = new Stripes();
+        private final AtomicInteger inside = new AtomicInteger();
+        private final AtomicInteger writers = new AtomicInteger();
+        private volatile boolean isExclusive;
+
+        public Batches() {
+            for (int i = 0; i < MAX_THREADS; i++) {
+                lock.newOwner();
+            }
+        }
+
+        @Operation
+        public void writeKey(@Param(name = "thread") int thread) {
+            int owner = owner(thread);
+            lock.enter(owner);
+            if (stripes.tryTake(STRIPE, owner)) {
+                write(owner);
+                stripes.release(STRIPE);
+            } else {
+                read();
+            }
+            lock.leave(owner);
+        }
+
+        @Operation
+        public void writeAllKeys(@Param(name = "thread") int thread) {
+            int owner = owner(thread);
+            lock.lockExclusively();
+            lock.enter(owner);
+            stripes.ownerOfAll(owner);
+            lock.unlockExclusively();
+            write(owner);
+            stripes.ownerOfAll(0);
+            lock.leave(owner);
+        }
+
+        @Operation
+        public void readWithoutBatch() {
+            lock.enter();
+            read();
+            lock.leave();
+        }
+
+        @Operation
+        public void runExclusively() {
+            lock.lockExclusively();
+            assertFalse(isExclusive, "two threads are exclusive");
+            isExclusive = true;
+            assertEquals(0, inside.get(), "batches inside");
+            assertEquals(0, stripes.owner(STRIPE), "owner of the stripe");
+            isExclusive = false;
+            lock.unlockExclusively();
+        }
+
+        @Validate
+        public void everythingIsReleased() {
+            assertEquals(0, stripes.owner(STRIPE));
+            assertFalse(lock.hasWaiting());
+        }
+
+        private static int owner(int thread) {
+            return thread % MAX_THREADS + 1;
+        }
+
+        private void write(int owner) {
+            assertEquals(1, writers.incrementAndGet(), "writers of the key");
+            assertTrue(stripes.owner(STRIPE) == owner, "the stripe has another owner");
+            read();
+            writers.decrementAndGet();
+        }
+
+        private void read() {
+            inside.incrementAndGet();
+            assertFalse(isExclusive, "a batch runs during exclusive work");
+            inside.decrementAndGet();
+        }
+    }
+}
