@@ -14,11 +14,6 @@
   <name>Cairn :: engine</name>
   <description>A keyspace of typed values over ordered rows, and the pipeline that ties rows to WAL offsets.</description>
 
-  <properties>
-    <!-- The *Stress classes are always compiled, but only the jcstress profile generates their harness. -->
-    <maven.compiler.proc>none</maven.compiler.proc>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.cairn</groupId>
@@ -103,6 +98,17 @@
   </build>
 
   <profiles>
+    <!--
+      Every build compiles the *Stress classes, but only the jcstress profile generates their harness. The quick profile
+      has no processor path, so older JDKs would find the generator on the class path.
+    -->
+    <profile>
+      <id>quick</id>
+      <properties>
+        <maven.compiler.proc>none</maven.compiler.proc>
+      </properties>
+    </profile>
+
     <!-- For the stress mode of bin/cairn-test, which adds quick and uses a build directory of its own. -->
     <profile>
       <id>jcstress</id>
