@@ -56,11 +56,13 @@ groups:
           description: "{{ with query (printf \"cairn_disk_free_bytes{instance='%s'}\" $labels.instance) }}{{ . | first | value | humanize1024 }}B{{ end }} are free. Free disk space, delete keys, or lower wal-retention-bytes."
 
       - alert: CairnReplicaIsGone
-        expr: redis_connected_slaves < max_over_time(redis_connected_slaves[1h])
+        expr: >
+          redis_connected_slaves < max_over_time(redis_connected_slaves[1h])
+          or cairn_connected_backup_followers < max_over_time(cairn_connected_backup_followers[1h])
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has lost a replica"
+          summary: "{{ $labels.instance }} has lost a replica or a backup follower"
           description: "See the replica's status page and server log. A partial resync is possible if it reconnects within cairn_replica_absence_seconds."
 
       - alert: CairnTooFewReplicas

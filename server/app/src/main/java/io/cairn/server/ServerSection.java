@@ -103,8 +103,11 @@ final class ServerSection {
             loading.progress(fields);
             Wal wal = engine.wal();
             String error = engine.context().refusal();
+            // The WAL takes the place of the append-only file. Clients that see one send WAITAOF instead of WAIT,
+            // which a Redis replica with appendonly no never confirms.
+            boolean hasAof = wal != null && configuration.isYes(Directives.APPENDONLY);
             fields.add("wal_enabled", wal == null ? 0 : 1)
-                    .add("aof_enabled", wal == null ? 0 : 1) // The WAL takes the place of the append-only file.
+                    .add("aof_enabled", hasAof ? 1 : 0)
                     .add("aof_last_write_status", InfoValues.status(error == null))
                     .add("aof_last_rewrite_time_sec", -1)
                     .add("aof_current_rewrite_time_sec", -1)

@@ -33,7 +33,7 @@ final class ReplicaSearch {
             linked += search.visit(member.host(), member.hasAddress() ? member.port() : 0) ? 1 : 0;
         }
         // The primary may know a member under an address that only it can reach.
-        if (primary.number("connected_slaves") > linked) {
+        if (primary.number("connected_slaves") + primary.number("connected_backup_followers") > linked) {
             search.visitReplicasOf(primary);
         }
         return search.found;

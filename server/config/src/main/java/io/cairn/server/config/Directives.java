@@ -168,7 +168,7 @@ public final class Directives {
             .directive(Kind.YES_NO, "appendonly", "yes")
             .effect("the WAL is always enabled unless wal is no")
             .doc(
-                    "Which files of a Redis server the first start prefers to load: the append-only files with yes, the RDB file with no.");
+                    "Which files of a Redis server the first start prefers to load: the append-only files with yes, the RDB file with no. With no, INFO reports aof_enabled:0, so that clients wait for replicas with WAIT instead of WAITAOF.");
     public static final Directive SAVE = WAL_AND_DURABILITY
             .directive(Kind.SAVE_POINTS, "save", "3600 1 300 100 60 10000")
             .effect(

@@ -14,6 +14,9 @@ tests:
       - {series: 'cairn_refused_total{instance="b", reason="read_only_replica"}', values: '0+9x60'}
       - {series: 'redis_connected_slaves{instance="a"}', values: '2x5 1x60'}
       - {series: 'redis_connected_slaves{instance="b"}', values: '2x60'}
+      - {series: 'cairn_connected_backup_followers{instance="a"}', values: '1x5 0x60'}
+      - {series: 'cairn_connected_backup_followers{instance="b"}', values: '1x60'}
+      - {series: 'cairn_connected_backup_followers{instance="c"}', values: '1x5 0x60'}
       - {series: 'cairn_replica_absence_seconds{instance="a"}', values: '600x60'}
       - {series: 'cairn_replica_absence_seconds{instance="b"}', values: '9000000x60'}
       - {series: 'cairn_resynchronizations_total{instance="a", decision="full", reason="too_old"}', values: '0+1x60'}
@@ -41,6 +44,7 @@ tests:
           - {labels: '{alertname="CairnRefusesClients", instance="a", severity="critical"}', value: 1}
           - {labels: '{alertname="CairnDiskFullSoon", instance="a", severity="warning"}', value: 1}
           - {labels: '{alertname="CairnReplicaIsGone", instance="a", severity="warning"}', value: 1}
+          - {labels: '{alertname="CairnReplicaIsGone", instance="c", severity="warning"}', value: 1}
           - {labels: '{alertname="CairnReplicaMayNotStayAway", instance="a", severity="warning"}', value: 1}
           - {labels: '{alertname="CairnSynchronizesAgainAndAgain", instance="a", severity="warning"}', value: 1}
           - {labels: '{alertname="CairnIsSlow", instance="a", severity="warning"}', value: 1}

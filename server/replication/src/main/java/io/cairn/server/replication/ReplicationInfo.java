@@ -18,6 +18,7 @@ import io.cairn.server.replication.check.ReplicaChecks;
 import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -184,10 +185,16 @@ final class ReplicationInfo {
 
     private void replicas(InfoSection.Fields fields) {
         long now = engine.clock().monotonicMillis();
+        // Clients pass connected_slaves to WAIT, which never counts a backup follower. Followers are listed last, so
+        // that the first connected_slaves lines are those of the replicas.
         List<ReplicaFeed> feeds = replication.feeds().all().stream()
                 .filter(feed -> !feed.hello().rdbOnly())
+                .sorted(Comparator.comparing(feed -> feed.hello().backupFollower()))
                 .toList();
-        fields.add("connected_slaves", feeds.size());
+        long followers =
+                feeds.stream().filter(feed -> feed.hello().backupFollower()).count();
+        fields.add("connected_slaves", feeds.size() - followers);
+        fields.add("connected_backup_followers", followers);
         for (int i = 0; i < feeds.size(); i++) {
             ReplicaFeed feed = feeds.get(i);
             fields.add(
@@ -220,6 +227,9 @@ final class ReplicationInfo {
                     .add("promotion_millis", feed.applyLag().millis());
         }
         SyncProgress progress = feed.progress();
+        if (feed.hello().backupFollower()) {
+            replica.add("backup_follower", 1);
+        }
         if (feed.isCorrupt()) {
             replica.add("corrupt", 1);
         }
