@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.interleaving.ModelCheck;
 import java.util.concurrent.atomic.AtomicLongArray;
+import org.jetbrains.lincheck.datastructures.BooleanGen;
 import org.jetbrains.lincheck.datastructures.IntGen;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
@@ -96,7 +97,7 @@ class CommittedOffsetInterleavingTest {
         }
 
         @Operation
-        public void changeRole(boolean isPrimary) {
+        public void changeRole(@Param(gen = BooleanGen.class) boolean isPrimary) {
             committed.restart(isPrimary, END, () -> new int[] {1});
         }
 

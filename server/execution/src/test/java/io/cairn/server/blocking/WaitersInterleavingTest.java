@@ -17,7 +17,9 @@ import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jetbrains.lincheck.datastructures.BooleanGen;
 import org.jetbrains.lincheck.datastructures.Operation;
+import org.jetbrains.lincheck.datastructures.Param;
 import org.jetbrains.lincheck.datastructures.Validate;
 import org.junit.jupiter.api.Test;
 
@@ -119,7 +121,8 @@ class WaitersInterleavingTest {
 
         /** A key becomes ready. The command then succeeds, or blocks again. */
         @Operation
-        public void offer(boolean isFirstKey, boolean succeeds) {
+        public void offer(
+                @Param(gen = BooleanGen.class) boolean isFirstKey, @Param(gen = BooleanGen.class) boolean succeeds) {
             byte[] key = isFirstKey ? A : B;
             Waiter waiter = waiters.next(0, ValueType.LIST, key, 0);
             if (succeeds) {

@@ -3,7 +3,9 @@ package io.cairn.server.execution;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.interleaving.ModelCheck;
+import org.jetbrains.lincheck.datastructures.BooleanGen;
 import org.jetbrains.lincheck.datastructures.Operation;
+import org.jetbrains.lincheck.datastructures.Param;
 import org.junit.jupiter.api.Test;
 
 /** Checks that pauses begin, end and expire atomically. */
@@ -29,7 +31,7 @@ class PauseInterleavingTest {
         }
 
         @Operation
-        public void begin(boolean isOver) {
+        public void begin(@Param(gen = BooleanGen.class) boolean isOver) {
             pause.begin(isOver ? NOW_MILLIS : NOW_MILLIS + 1, false);
         }
 
