@@ -112,9 +112,6 @@
     <!-- For the stress mode of bin/cairn-test, which adds quick and uses a build directory of its own. -->
     <profile>
       <id>jcstress</id>
-      <properties>
-        <maven.compiler.proc/>
-      </properties>
       <build>
         <plugins>
           <plugin>
@@ -124,6 +121,7 @@
               <execution>
                 <id>default-testCompile</id>
                 <configuration>
+                  <proc>full</proc>
                   <annotationProcessors>
                     <annotationProcessor>org.openjdk.jcstress.infra.processors.JCStressTestProcessor</annotationProcessor>
                   </annotationProcessors>
