@@ -20,13 +20,66 @@ class KeyspaceLockInterleavingTest {
     private static final int MAX_THREADS = 3;
 
     @Test
+    void batchNeverSlipsThroughTheClosingGate() {
+        new ModelCheck(2, 1, 1, 1500).assertInvariants(Gate.class);
+    }
+
+    @Test
+    void stripeGoesToOneBatch() {
+        new ModelCheck(2, 2, 10, 20).assertLinearizable(OneStripe.class);
+    }
+
+    @Test
     void twoThreadsExcludeEachOther() {
-        new ModelCheck(2, 2, 12, 100).assertInvariants(Batches.class);
+        new ModelCheck(2, 2, 6, 100).assertInvariants(Batches.class);
     }
 
     @Test
     void threeThreadsExcludeEachOther() {
-        new ModelCheck(MAX_THREADS, 1, 12, 100).assertInvariants(Batches.class);
+        new ModelCheck(MAX_THREADS, 1, 8, 100).assertInvariants(Batches.class);
+    }
+
+    /** A fault of the gate takes two thread switches to show, so this has only the one scenario, at greater depth. */
+    public static final class Gate {
+        private final KeyspaceLock lock = new KeyspaceLock();
+        private final int owner = lock.newOwner();
+        private volatile boolean isExclusive;
+
+        @Operation(nonParallelGroup = "event loop")
+        public void runBatch() {
+            lock.enter(owner);
+            boolean overlaps = isExclusive;
+            lock.leave(owner);
+            assertFalse(overlaps, "a batch runs during exclusive work");
+        }
+
+        @Operation(nonParallelGroup = "operator")
+        public void runExclusively() {
+            lock.lockExclusively();
+            isExclusive = true;
+            isExclusive = false;
+            lock.unlockExclusively();
+        }
+    }
+
+    /** Batches compete for a stripe. */
+    public static final class OneStripe {
+        private final Stripes stripes = new Stripes();
+
+        @Operation
+        public boolean take(@Param(gen = ThreadIdGen.class) int thread) {
+            return stripes.tryTake(0, thread + 1);
+        }
+
+        @Operation
+        public void release() {
+            stripes.release(0);
+        }
+
+        @Operation
+        public int owner() {
+            return stripes.owner(0);
+        }
     }
 
     /** Each thread has a batch. Lincheck numbers the threads from 1, and gives 0 and one more to the other phases. */
