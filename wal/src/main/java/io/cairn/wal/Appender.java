@@ -137,6 +137,16 @@ final class Appender {
         }
     }
 
+    /** Implements {@link Wal#rollIfCorrupt}. */
+    boolean rollIfCorrupt() throws IOException {
+        status.requireUsable();
+        if (segments.active().parts() > 0) {
+            return false;
+        }
+        segmentFor(0);
+        return true;
+    }
+
     private Segment roll(Segment full) throws IOException {
         // Files left by a failed creation are named after the full segment's end, so that end must not move.
         rollPending = true;

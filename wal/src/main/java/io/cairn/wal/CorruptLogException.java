@@ -24,7 +24,7 @@ public final class CorruptLogException extends IOException {
     public CorruptLogException(String file, long position, String reason) {
         super("WAL is corrupt: " + reason + " (file=" + file + " position=" + position
                 + "). Nothing was changed. Restore the file from a backup, or start with an empty directory and"
-                + " replicate the data from another node");
+                + " replicate the data from another node, or copy the readable keys with cairn salvage DIR NEW");
         this.file = file;
         this.position = position;
         this.reason = reason;

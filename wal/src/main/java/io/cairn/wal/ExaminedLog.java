@@ -14,7 +14,7 @@ import java.io.IOException;
  */
 public record ExaminedLog(LogIdentity identity, long start, long end, int version) {
     /**
-     * Runs the checks of {@link Wal#open} without modifying any file.
+     * Runs the checks of recovery on all segments without modifying any file.
      *
      * @param neededFrom position from which all data must be present
      * @throws CorruptLogException if the WAL is corrupt in a way that a crash cannot explain, or the directory holds no
@@ -22,11 +22,31 @@ public record ExaminedLog(LogIdentity identity, long start, long end, int versio
      * @throws LogTooNewException if a later release wrote it
      */
     public static ExaminedLog of(Directory directory, WalOptions options, long neededFrom) throws IOException {
+        LogState state = state(directory);
+        return of(
+                directory,
+                state,
+                Recovery.examine(directory, state, options.bootId().get(), neededFrom));
+    }
+
+    /** Like {@link #of}, but skips the corrupt segments before {@code neededFrom}, as {@link Wal#open} does. */
+    public static ExaminedLog ofNeeded(Directory directory, WalOptions options, long neededFrom) throws IOException {
+        LogState state = state(directory);
+        return of(
+                directory,
+                state,
+                Recovery.examineNeeded(directory, state, options.bootId().get(), neededFrom));
+    }
+
+    private static LogState state(Directory directory) throws IOException {
         LogState state = LogState.read(directory);
         if (state == null) {
             throw new CorruptLogException(LogState.FILE, -1, "identity file is missing");
         }
-        Recovery recovery = Recovery.examine(directory, state, options.bootId().get(), neededFrom);
+        return state;
+    }
+
+    private static ExaminedLog of(Directory directory, LogState state, Recovery recovery) throws IOException {
         return new ExaminedLog(state.identity(), recovery.start(), recovery.end(), LogState.version(directory));
     }
 }

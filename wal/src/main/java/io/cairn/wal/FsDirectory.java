@@ -20,20 +20,27 @@ import java.util.stream.Stream;
  */
 public final class FsDirectory implements Directory {
     private final Path path;
+    private final boolean isUncached;
 
-    private FsDirectory(Path path) {
+    private FsDirectory(Path path, boolean isUncached) {
         this.path = path;
+        this.isUncached = isUncached;
     }
 
     /** Opens the directory at {@code path}, creating it and any missing parents. */
     public static FsDirectory open(Path path) throws IOException {
         Files.createDirectories(path);
-        return new FsDirectory(path);
+        return new FsDirectory(path, false);
     }
 
     /** Returns the directory at {@code path} without creating it, for a reader that must not change anything. */
     public static FsDirectory existing(Path path) {
-        return new FsDirectory(path);
+        return new FsDirectory(path, false);
+    }
+
+    /** Like {@link #existing}, but {@link #openRead} bypasses the page cache where the file system allows it. */
+    public static FsDirectory uncached(Path path) {
+        return new FsDirectory(path, true);
     }
 
     /** The directory's path. */
@@ -72,7 +79,7 @@ public final class FsDirectory implements Directory {
 
     @Override
     public LogFile openRead(String name) throws IOException {
-        return open(name, StandardOpenOption.READ);
+        return isUncached ? UncachedFile.open(path.resolve(name)) : open(name, StandardOpenOption.READ);
     }
 
     private LogFile open(String name, StandardOpenOption... options) throws IOException {

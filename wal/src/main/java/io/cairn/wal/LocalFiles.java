@@ -1,21 +1,27 @@
 package io.cairn.wal;
 
+import java.io.BufferedInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
- * The file operations that {@link Files} lacks: durable writes and recursive deletion.
+ * The file operations that {@link Files} lacks: durable writes, uncached reads and recursive deletion.
  *
  * <p><i>Immutable.</i>
  */
 public final class LocalFiles {
+    private static final int READ_BYTES = 256 << 10;
+
     private LocalFiles() {}
 
     /** Syncs a file or a directory. */
@@ -41,6 +47,53 @@ public final class LocalFiles {
     public static void rename(Path temporary, Path file) throws IOException {
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         sync(file.resolveSibling(""));
+    }
+
+    /** Opens a file for sequential reads that bypass the page cache where the file system allows it. */
+    public static InputStream readUncached(Path path) throws IOException {
+        LogFile file = UncachedFile.open(path);
+        InputStream unbuffered = new InputStream() {
+            private long position;
+
+            @Override
+            public int read() throws IOException {
+                byte[] one = new byte[1];
+                return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
+            }
+
+            @Override
+            public int read(byte[] into, int offset, int length) throws IOException {
+                int read = length == 0 ? 0 : file.read(ByteBuffer.wrap(into, offset, length), position);
+                position += Math.max(0, read);
+                return read;
+            }
+
+            @Override
+            public void close() throws IOException {
+                file.close();
+            }
+        };
+        return new BufferedInputStream(unbuffered, READ_BYTES);
+    }
+
+    /** Whether a file on the disk has exactly the given content. A missing file or an unreadable sector does not. */
+    public static boolean hasContent(Path file, byte[] expected) throws IOException {
+        try (InputStream in = readUncached(file)) {
+            return Arrays.equals(in.readNBytes(expected.length + 1), expected);
+        } catch (IOException e) {
+            if (isDataLoss(e)) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    /** Whether an error means that a file or a sector is lost, unlike a lack of file descriptors, for example. */
+    public static boolean isDataLoss(Exception e) {
+        String message = String.valueOf(e.getMessage());
+        return e instanceof NoSuchFileException
+                || message.contains("Input/output error")
+                || message.contains("No such file or directory");
     }
 
     /** Deletes a file, or a directory with its contents, if it exists. */

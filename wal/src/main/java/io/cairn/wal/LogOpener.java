@@ -51,7 +51,7 @@ final class LogOpener {
         if (state == null || created) {
             state = begin(state, basePosition);
         }
-        Recovery recovery = Recovery.examine(directory, state, bootId, basePosition);
+        Recovery recovery = Recovery.examineNeeded(directory, state, bootId, basePosition);
         // Deletions are based on the identity file, which may be only in the page cache if the process was killed.
         directory.sync();
         recovery.apply();

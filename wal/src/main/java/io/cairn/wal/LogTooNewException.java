@@ -19,6 +19,7 @@ public final class LogTooNewException extends IOException {
      */
     public LogTooNewException(String file, long found, int supported) {
         super("WAL file " + file + " has format version " + found + ", but the newest supported version is " + supported
-                + ". Nothing was changed. Start the release that wrote it, or a later one");
+                + ". Nothing was changed. Start the release that wrote it, or a later one. If there is none, the"
+                + " file is corrupt: copy the readable keys with cairn salvage DIR NEW");
     }
 }

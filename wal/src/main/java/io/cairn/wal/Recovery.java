@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * where it ends.
  *
  * <p>Segments that were deleted externally are skipped if they are the oldest ones and hold no needed data. The WAL
- * then starts after them.
+ * then starts after them. {@link #examineNeeded} also skips a corrupt segment without needed data, and all before it.
  *
  * <p>Anything else is <b>corruption</b>, and the WAL is not opened. After a reboot, complete records may follow the
  * invalid data, because the kernel writes pages back in any order. They belong to the torn tail unless one of them
@@ -49,13 +50,14 @@ final class Recovery {
     private long start;
     private long end;
     private long proven;
+    private @Nullable CorruptLogException skipped;
 
-    private Recovery(Directory directory, LogState state, String bootId) throws IOException {
+    private Recovery(Directory directory, LogState state, String bootId, long start) throws IOException {
         this.directory = directory;
         this.state = state;
         this.sameBoot = state.bootId().equals(bootId);
-        this.names = directory.list();
-        this.start = state.start();
+        this.names = directory.list().stream().sorted().toList(); // so that deletions leave no gap
+        this.start = start;
         this.end = start;
         this.proven = state.durable();
     }
@@ -66,13 +68,50 @@ final class Recovery {
      * @param neededFrom position from which all data must be present
      */
     static Recovery examine(Directory directory, LogState state, String bootId, long neededFrom) throws IOException {
-        Recovery recovery = new Recovery(directory, state, bootId);
-        if (state.status() == LogState.Status.CREATING) {
-            recovery.examineUnfinishedCreation();
-        } else {
-            recovery.examineChain(neededFrom);
-        }
+        Recovery recovery = new Recovery(directory, state, bootId, state.start());
+        recovery.examine(neededFrom);
         return recovery;
+    }
+
+    /** Like {@link #examine}, but starts the WAL after any corrupt segment that holds no needed data. */
+    static Recovery examineNeeded(Directory directory, LogState state, String bootId, long neededFrom)
+            throws IOException {
+        Recovery recovery = new Recovery(directory, state, bootId, state.start());
+        while (true) {
+            try {
+                recovery.examine(neededFrom);
+                return recovery;
+            } catch (CorruptLogException e) {
+                long after = recovery.positionAfter(e.file());
+                if (after < 0 || after > neededFrom) {
+                    throw e;
+                }
+                recovery = new Recovery(directory, state, bootId, after);
+                recovery.skipped = e;
+            }
+        }
+    }
+
+    private void examine(long neededFrom) throws IOException {
+        if (state.status() == LogState.Status.CREATING) {
+            examineUnfinishedCreation();
+        } else {
+            examineChain(neededFrom);
+        }
+    }
+
+    /**
+     * Returns the end of a file's segment without reading it, or -1 if that is unknown. So it is for a segment that is
+     * missing or truncated, which an incomplete copy may explain and the operator may be able to put back.
+     */
+    private long positionAfter(String file) throws IOException {
+        long base = SideFormat.baseOf(file);
+        if (base < start || !names.contains(file) || !names.contains(SideFormat.logName(base))) {
+            return -1;
+        }
+        long after = base + directory.size(SideFormat.logName(base));
+        boolean isComplete = bases(names).contains(after) || (closedCleanly() && state.durable() == after);
+        return isComplete && after > base ? after : -1;
     }
 
     /** The valid segments, oldest first. All but the last are sealed when the WAL is opened after {@link #apply}. */
@@ -220,7 +259,14 @@ final class Recovery {
 
     /** Truncates the torn tail and deletes obsolete files. Syncs only the files that it truncates. */
     void apply() throws IOException {
-        if (start > state.start()) {
+        if (skipped != null) {
+            logger.error(
+                    "deleting the WAL up to the end of a corrupt segment: file={} reason=\"{}\" to={}; this node does"
+                            + " not need it, but replicas that do will need a full resync",
+                    skipped.file(),
+                    skipped.reason(),
+                    start);
+        } else if (start > state.start()) {
             logger.warn(
                     "WAL files were deleted externally: missing_from={} missing_to={}; this node does not need them,"
                             + " but replicas that do will need a full resync",

@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
 import java.io.IOException;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,6 +74,44 @@ final class SegmentChecks {
         } finally {
             segment.release();
         }
+    }
+
+    /** Implements {@link Wal#scrubSegment}. */
+    long scrub(Segment segment, Directory files) throws IOException {
+        long base = segment.base();
+        boolean isSealed = segment.sealed();
+        long end = segment.end();
+        List<String> names = List.of(SideFormat.logName(base), SideFormat.sideName(base));
+        try (WalCursor records = new WalCursor(files, WalOptions.defaults(), base)) {
+            while (records.end() < end) {
+                // This process has written or recovered all these records, so none of them is a torn tail.
+                if (!records.next() || !records.verify()) {
+                    throw new CorruptLogException(names.get(0), records.end(), "a record is corrupt or missing");
+                }
+            }
+            if (isSealed && !SegmentScan.of(files, names, base).sealed()) {
+                throw new CorruptLogException(names.get(1), end, "the footer is corrupt");
+            }
+            return end - base;
+        } catch (IOException e) {
+            lookup.check(base); // retention may have deleted the segment
+            if (!meansCorruption(e)) {
+                throw e;
+            }
+            CorruptLogException found = e instanceof CorruptLogException known
+                    ? known
+                    : new CorruptLogException(
+                            names.get(0),
+                            base,
+                            e instanceof LogTooNewException ? "the header is corrupt" : e.toString());
+            markCorrupt(segment, found);
+            throw found;
+        }
+    }
+
+    /** Whether an error in a file that this process has written or recovered means that it is corrupt. */
+    static boolean meansCorruption(IOException e) {
+        return e instanceof CorruptLogException || e instanceof LogTooNewException || LocalFiles.isDataLoss(e);
     }
 
     /** Marks a segment as corrupt, so that neither it nor any earlier segment is sent to replicas. */

@@ -3,6 +3,7 @@ package io.cairn.wal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -107,7 +108,7 @@ public final class Wal implements Closeable {
      *
      * @param millis wall clock
      * @param basePosition the start position of a new WAL; an existing WAL must hold all data after this position, but
-     *     older segments may have been deleted
+     *     older segments may have been deleted or be corrupt
      * @param newId supplies the replication id of a new WAL
      * @throws CorruptLogException if the WAL is corrupt in a way that a crash cannot explain; no file is modified
      * @throws LogTooNewException if a later release wrote it
@@ -355,6 +356,52 @@ public final class Wal implements Closeable {
      */
     public long intactFrom() {
         return checks.intactFrom();
+    }
+
+    /** The base positions of the segments, in ascending order. */
+    public List<Long> bases() {
+        return Arrays.stream(segments.all()).map(Segment::base).toList();
+    }
+
+    /**
+     * Verifies both files of a segment, even if it has been verified before, and returns the size of its records.
+     *
+     * @param files this WAL's directory, through which the caller can bypass the page cache
+     * @throws CorruptLogException if the segment is corrupt or unreadable; {@link #intactFrom} then moves past it
+     */
+    public long scrubSegment(long base, Directory files) throws IOException {
+        Segment segment = segments.containing(base);
+        return segment == null ? 0 : checks.scrub(segment, files);
+    }
+
+    /**
+     * Verifies the identity file, and rewrites it from memory if it is corrupt. Returns whether it was intact.
+     *
+     * @param files this WAL's directory, through which the caller can bypass the page cache
+     */
+    public boolean scrubIdentity(Directory files) throws IOException {
+        synchronized (stateLock) {
+            status.requireUsable();
+            try {
+                if (LogState.read(files) != null) {
+                    return true;
+                }
+            } catch (IOException e) {
+                if (!SegmentChecks.meansCorruption(e)) {
+                    throw e;
+                }
+            }
+            writeState(LogState.Status.OPEN, policy, identity);
+            return false;
+        }
+    }
+
+    /**
+     * Starts a new segment if the active one is corrupt, so that recovery can do without it. The caller serializes this
+     * with appends. Returns false if it must be repeated, because a record is partly written.
+     */
+    public boolean rollIfCorrupt() throws IOException {
+        return appender.rollIfCorrupt();
     }
 
     /** The database selected in the stream at the last record boundary at or before {@code position}, or -1 if none. */

@@ -34,13 +34,20 @@ public final class WalCursor implements Closeable {
             if (state == null) {
                 throw new CorruptLogException(LogState.FILE, -1, "identity file is missing");
             }
-            List<Long> bases = directory.list().stream()
-                    .map(SideFormat::baseOf)
+            List<Long> bases = bases(directory).stream()
                     .filter(base -> base >= state.start())
+                    .toList();
+            return new Extent(state.identity(), bases.isEmpty() ? List.of(state.start()) : bases, state.durable());
+        }
+
+        /** The base positions of all segments that have a file, in ascending order. It needs no identity file. */
+        public static List<Long> bases(Directory directory) throws IOException {
+            return directory.list().stream()
+                    .map(SideFormat::baseOf)
+                    .filter(base -> base >= 0)
                     .distinct()
                     .sorted()
                     .toList();
-            return new Extent(state.identity(), bases.isEmpty() ? List.of(state.start()) : bases, state.durable());
         }
 
         /** The oldest retained position. */
