@@ -70,6 +70,7 @@ public final class Engine implements Closeable {
     private final Evictor evictor;
     private final Applier applier;
     private final StorageReopener reopener;
+    private final Repair repair;
 
     private Engine(DataDirectory data, EngineOptions options, EngineContext context, CommandExecutor executor) {
         this.executor = executor;
@@ -86,6 +87,7 @@ public final class Engine implements Closeable {
         this.evictor = new Evictor(context);
         this.janitor = new Janitor(data, active, evictor, context, options);
         this.reopener = new StorageReopener(active, replacer, options.clock());
+        this.repair = new Repair(data, active, replacer, options.clock());
     }
 
     /**
@@ -384,7 +386,12 @@ public final class Engine implements Closeable {
         return replacer.renew();
     }
 
-    /** Registers a task to run after {@link #renew} has replaced the WAL that readers were using. */
+    /** Returns the online repair of a corrupt row store. */
+    public Repair repair() {
+        return repair;
+    }
+
+    /** Registers a task to run after {@link #renew} or a {@link Repair} has replaced the WAL that readers were using. */
     public void onRenewal(Runnable task) {
         replacer.onRenewal(task);
     }
@@ -397,6 +404,7 @@ public final class Engine implements Closeable {
     /** Stops the background work, flushes the rows, closes all files and releases the directory. */
     @Override
     public void close() throws IOException {
+        repair.close();
         reopener.close();
         janitor.close();
         applier.close();

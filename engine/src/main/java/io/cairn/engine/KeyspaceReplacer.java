@@ -29,10 +29,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Replaces the keyspace of a running engine: for a full resync, an initial load, a rewind to an earlier replication
- * offset, or to reopen storage after a disk failure. {@link Engine} documents each operation.
+ * offset, a {@link Repair}, or to reopen storage after a disk failure. {@link Engine} documents each operation.
  *
  * <p>The new generation is prepared while batches continue, and they are excluded only for the switch. This object's
- * monitor serializes rewinds and reopenings, and is taken before the keyspace lock.
+ * monitor serializes rewinds, repairs and reopenings, and is taken before the keyspace lock.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -124,7 +124,7 @@ final class KeyspaceReplacer {
     }
 
     /** Work to do on a keyspace before it is installed. */
-    private interface Preparation {
+    interface Preparation {
         void of(Generation next, EngineContext detached) throws IOException;
     }
 
@@ -263,6 +263,19 @@ final class KeyspaceReplacer {
         }
         onRenewal.run();
         return true;
+    }
+
+    /** Installs other keys under an unrelated replication ID. Returns false if {@code isWanted} did. */
+    boolean replaceWithCopy(InitialData keys, BooleanSupplier isWanted, Preparation preparation) throws IOException {
+        Keyspace old = active.keyspace();
+        try (Staging staging = stage(options.newId().get(), active.offset() + 1)) {
+            keys.into(staging.sink());
+            return install(staging.finish(), isWanted, preparation);
+        } finally {
+            if (active.keyspace() != old) {
+                onRenewal.run();
+            }
+        }
     }
 
     void onRenewal(Runnable task) {

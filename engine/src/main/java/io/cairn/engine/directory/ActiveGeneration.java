@@ -115,6 +115,30 @@ public final class ActiveGeneration {
         context.steps().at(Step.AFTER_CURRENT);
     }
 
+    /** Verifies the file CURRENT, and rewrites it if it is corrupt. Returns whether it was intact. */
+    public boolean scrubCurrent() throws IOException {
+        boolean[] isIntact = {true};
+        if (!isRecorded()) {
+            context.shared(
+                    () -> { // the role or the generation may have been changing
+                        isIntact[0] = isRecorded();
+                        if (!isIntact[0]) {
+                            recordCurrent(generation(), replica);
+                        }
+                    });
+        }
+        return isIntact[0];
+    }
+
+    private boolean isRecorded() throws IOException {
+        return data.isCurrent(generation().name(), replica ? DataDirectory.Stage.REPLICA : DataDirectory.Stage.PRIMARY);
+    }
+
+    /** Persists the rows even if they have not changed, which replaces the image of the memory engine. */
+    public void rewriteRows() throws IOException {
+        generation().keepRows(options.databases());
+    }
+
     /** Recreates the active generation with the same rows and a truncated or copied WAL. */
     public interface Cut {
         Generation make() throws IOException;

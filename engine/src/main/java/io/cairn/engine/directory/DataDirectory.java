@@ -300,7 +300,8 @@ public final class DataDirectory implements Closeable {
         String[] words = line.split(" ", -1);
         if (words.length > 1 && words[0].equals("cairn") && !words[1].equals("1")) {
             throw new IOException("file " + file + " has format " + words[1]
-                    + ", this version reads 1: use the version of Cairn that wrote it");
+                    + ", this version reads 1: use the version of Cairn that wrote it. If there is none, the file is corrupt: "
+                    + howToRestoreCurrent());
         }
         Stage stage = words.length == 4 ? Stage.of(words[3]) : null;
         if (stage == null || !words[0].equals("cairn") || !words[2].matches(GENERATION + "[0-9]+")) {
@@ -309,7 +310,8 @@ public final class DataDirectory implements Closeable {
         }
         if (stage != Stage.MAKING && !Files.isDirectory(root.resolve(words[2]))) {
             throw new IOException("file " + file + " names " + words[2] + ", which is missing in " + root
-                    + ": put it back, or move the directory away and resynchronize from another node");
+                    + ": put it back, or move the directory away and resynchronize from another node. If the file is corrupt, "
+                    + howToRestoreCurrent());
         }
         return new Current(words[2], stage);
     }
@@ -333,7 +335,17 @@ public final class DataDirectory implements Closeable {
     }
 
     private void writeCurrent(String generation, Stage stage) throws IOException {
-        write(CURRENT, FORMAT + generation + " " + stage.word() + "\n");
+        write(CURRENT, line(generation, stage));
+    }
+
+    private static String line(String generation, Stage stage) {
+        return FORMAT + generation + " " + stage.word() + "\n";
+    }
+
+    /** Returns whether CURRENT on the disk records this generation and stage. */
+    boolean isCurrent(String generation, Stage stage) throws IOException {
+        return LocalFiles.hasContent(
+                root.resolve(CURRENT), line(generation, stage).getBytes(StandardCharsets.UTF_8));
     }
 
     /** Returns whether the node has ever stored the state of a quorum group here. */
@@ -371,7 +383,7 @@ public final class DataDirectory implements Closeable {
             Files.move(generation(name), target.resolve(name), StandardCopyOption.ATOMIC_MOVE);
             LocalFiles.sync(target);
             LocalFiles.sync(root);
-            LOG.warn("kept the data that a full resync replaced path={}", target);
+            LOG.warn("kept the data that a full resync or a repair replaced path={}", target);
         }
     }
 

@@ -38,6 +38,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Generation implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(Generation.class);
+    private static final String SALVAGE = ", or copy the keys of the last flush with cairn salvage DIR NEW";
 
     private final String name;
     private final Keyspace keyspace;
@@ -317,7 +318,7 @@ public final class Generation implements Closeable {
                     + wal.end() + ") does not match row store " + rows + " (id " + rowsId + ", applied "
                     + state.offset()
                     + "): restore the matching WAL, or move " + data.root()
-                    + " away and resynchronize from another node");
+                    + " away and resynchronize from another node" + SALVAGE);
         }
     }
 
@@ -326,7 +327,7 @@ public final class Generation implements Closeable {
             throws IOException {
         requirePart(data, data.wal(name));
         try {
-            return ExaminedLog.of(FsDirectory.open(data.wal(name)), options.wal(), neededFrom);
+            return ExaminedLog.ofNeeded(FsDirectory.open(data.wal(name)), options.wal(), neededFrom);
         } catch (CorruptLogException e) {
             throw new IOException("in " + data.wal(name) + ": " + e.getMessage(), e);
         }
@@ -345,7 +346,7 @@ public final class Generation implements Closeable {
         } catch (NoSuchFileException e) {
             throw new IOException(
                     part + " is missing: put it back, or move " + data.root()
-                            + " away and resynchronize from another node",
+                            + " away and resynchronize from another node" + (part.endsWith("wal") ? SALVAGE : ""),
                     e);
         }
     }

@@ -20,6 +20,9 @@ import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -104,12 +107,15 @@ public final class Image implements Closeable {
         try {
             if (writeFile(rows)) {
                 before.run();
-                Files.move(temporary, directory.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
+                Path file = directory.resolve(FILE);
+                Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+                Files.move(ImageParity.of(temporary), ImageParity.of(file), StandardCopyOption.ATOMIC_MOVE);
                 LocalFiles.sync(directory);
                 offset = atOffset;
             }
         } finally {
             Files.deleteIfExists(temporary);
+            Files.deleteIfExists(ImageParity.of(temporary));
         }
     }
 
@@ -119,14 +125,20 @@ public final class Image implements Closeable {
             return false;
         }
         FsDirectory.open(directory).link(FILE, FsDirectory.open(other));
+        Path parity = ImageParity.of(directory.resolve(FILE));
+        if (Files.exists(parity)) {
+            FsDirectory.open(directory).link(parity.getFileName().toString(), FsDirectory.open(other));
+        }
         return true;
     }
 
     private boolean writeFile(RowView rows) throws IOException {
         CRC32C crc = new CRC32C();
         try (FileOutputStream disk = new FileOutputStream(temporary.toFile());
+                OutputStream parityFile = Files.newOutputStream(ImageParity.of(temporary));
+                ImageParity parity = new ImageParity(disk, parityFile);
                 DataOutputStream out = new DataOutputStream(
-                        new CheckedOutputStream(new BufferedOutputStream(disk, BUFFER_BYTES), crc))) {
+                        new CheckedOutputStream(new BufferedOutputStream(parity, BUFFER_BYTES), crc))) {
             out.writeInt(MAGIC);
             out.writeInt(VERSION);
             long count = 0;
@@ -154,6 +166,7 @@ public final class Image implements Closeable {
             out.writeLong(count);
             out.writeInt((int) crc.getValue());
             out.flush();
+            parity.endGroup();
             disk.getChannel().force(true);
             return true;
         }
@@ -163,6 +176,29 @@ public final class Image implements Closeable {
         out.writeInt(bytes.length);
         out.write(bytes);
         return bytes.length + 5L;
+    }
+
+    /**
+     * Verifies the checksum of an image, without the page cache where the file system allows it, and returns its size.
+     *
+     * @throws CorruptStoreException if the file is corrupt
+     */
+    public static long verify(Path file) throws IOException {
+        CRC32C crc = new CRC32C();
+        byte[] chunk = new byte[BUFFER_BYTES];
+        long bytes = 0;
+        try (InputStream in = LocalFiles.readUncached(file)) {
+            int kept = 0; // the last bytes so far, which may be the checksum
+            for (int read; (read = in.read(chunk, kept, chunk.length - kept)) >= 0; bytes += read) {
+                int checked = Math.max(0, kept + read - Integer.BYTES);
+                crc.update(chunk, 0, checked);
+                kept += read - checked;
+                System.arraycopy(chunk, checked, chunk, 0, kept);
+            }
+        }
+        require(bytes > Integer.BYTES, file, "unexpected end of file");
+        require(ByteBuffer.wrap(chunk).getInt() == (int) crc.getValue(), file, "checksum mismatch");
+        return bytes;
     }
 
     /**
@@ -178,8 +214,9 @@ public final class Image implements Closeable {
             require(in.readInt() == MAGIC, file, "bad magic number");
             int version = in.readInt();
             if (version != VERSION) {
-                throw new CorruptStoreException("image " + file + " has version " + version + ", this one reads "
-                        + VERSION + ": use the version of Cairn that wrote it");
+                throw new CorruptStoreException(
+                        "image " + file + " has version " + version + ", this one reads " + VERSION
+                                + ": use the version of Cairn that wrote it. If there is none, the file is corrupt: run cairn salvage DIR NEW");
             }
             RowBatch batch = store.newBatch();
             long count = 0;
@@ -198,6 +235,8 @@ public final class Image implements Closeable {
             require(in.readInt() == expected, file, "checksum mismatch");
         } catch (EOFException e) {
             throw new CorruptStoreException(corruptionMessage(file, "unexpected end of file"), e);
+        } catch (BufferUnderflowException | IndexOutOfBoundsException | IllegalArgumentException e) {
+            throw new CorruptStoreException(corruptionMessage(file, "malformed row"), e);
         }
     }
 
@@ -227,7 +266,7 @@ public final class Image implements Closeable {
 
     private static String corruptionMessage(Path file, String found) {
         return "image " + file + " of the in-memory data is corrupt (" + found + "): restore it from a backup, or move "
-                + "the data directory away and resynchronize from another node";
+                + "the data directory away and resynchronize from another node, or reconstruct it with cairn salvage DIR NEW";
     }
 
     /** Cancels a write in progress and waits for it to stop. */

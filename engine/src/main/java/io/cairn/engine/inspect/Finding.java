@@ -15,7 +15,8 @@ public record Finding(Kind kind, String where, String problem) {
         CORRUPT_FILE(
                 true,
                 "Keep a copy of the directory and check the disk. Then restore a backup into an empty directory"
-                        + " (cairn backup restore), or start with an empty directory as a replica of a sound node."),
+                        + " (cairn backup restore), or start with an empty directory as a replica of a sound node."
+                        + " Without either, copy the readable keys with cairn salvage."),
         /** A WAL segment is corrupt, but the rows already contain all its changes. */
         CORRUPT_OLD_WAL(
                 true,

@@ -1,16 +1,19 @@
 package io.cairn.engine.maintenance;
 
+import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.Generation;
+import io.cairn.engine.directory.Image;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.wal.CorruptLogException;
+import io.cairn.wal.Directory;
 import io.cairn.wal.FsDirectory;
+import io.cairn.wal.LocalFiles;
 import io.cairn.wal.Wal;
-import io.cairn.wal.WalCursor;
-import io.cairn.wal.WalOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -21,10 +24,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The SST files, blob files and WAL segments of a generation that is in use, and those of them that are corrupt. A WAL
- * segment has the name {@code wal/BASE}, with its base offset. Compaction and retention may delete a file at any time.
+ * The files that a start needs from a generation that is in use, and those of them that are corrupt. A WAL segment has
+ * the name {@code wal/BASE}, with its base offset. Compaction and retention may delete a file at any time.
+ *
+ * <p>A corrupt file whose content the server still has is rewritten. After a corrupt WAL segment, the rows are
+ * persisted, so that a start does not need it.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -34,20 +42,31 @@ final class ScrubbedFiles {
             .thenComparingInt(name -> name.replaceAll("[^0-9]", "").length())
             .thenComparing(Comparator.naturalOrder());
 
+    private static final Logger LOG = LoggerFactory.getLogger(ScrubbedFiles.class);
     private static final String SEGMENT = "wal/";
+    private static final String MANIFEST = "MANIFEST-";
 
     private final DataDirectory data;
+    private final ActiveGeneration active;
     private final Generation generation;
     private final RowStore store;
     private final @Nullable Wal wal;
-    private final Corruption segments = new Corruption();
-    private long intactFrom; // confined to the scrub thread
+    private final Runnable onRewrite;
+    private final Corruption outsideStore = new Corruption();
 
-    ScrubbedFiles(DataDirectory data, Generation generation) {
+    // ---- confined to the scrub thread
+    private long intactFrom;
+    private long rolledFrom; // the value of intactFrom for which the WAL was last rolled
+    private long unneededTo; // the offset up to which the rows must be persisted
+
+    /** @param onRewrite is called for each corrupt file that has been rewritten */
+    ScrubbedFiles(DataDirectory data, ActiveGeneration active, Generation generation, Runnable onRewrite) {
         this.data = data;
+        this.active = active;
         this.generation = generation;
         this.store = generation.keyspace().store();
         this.wal = generation.keyspace().wal();
+        this.onRewrite = onRewrite;
     }
 
     boolean areOf(Generation other) {
@@ -58,56 +77,83 @@ final class ScrubbedFiles {
         return name.startsWith(SEGMENT);
     }
 
-    /** Returns the current files in their {@link #ORDER}. */
-    List<String> list() throws IOException {
+    /** Returns the current data files in their {@link #ORDER}. */
+    List<String> list() {
         List<String> names = new ArrayList<>(store.files());
+        if (generation.image() != null) {
+            names.add(Image.FILE);
+        }
         bases().forEach(base -> names.add(SEGMENT + base));
         names.sort(ORDER);
         return names;
     }
 
-    private List<Long> bases() throws IOException {
-        return wal == null ? List.of() : WalCursor.Extent.of(walDirectory()).segments();
+    private List<Long> bases() {
+        return wal == null ? List.of() : wal.bases();
     }
 
-    private FsDirectory walDirectory() throws IOException {
-        return FsDirectory.existing(data.effectiveWal(generation.name()));
+    private Directory walDirectory() {
+        return FsDirectory.uncached(data.effectiveWal(generation.name()));
     }
 
     /** Returns the approximate size of all files. */
     long totalBytes() {
-        return store.fileBytes() + (wal == null ? 0 : wal.end() - wal.start());
+        long imageBytes = generation.image() == null
+                ? 0
+                : data.image(generation.name()).toFile().length();
+        return store.fileBytes() + imageBytes + (wal == null ? 0 : wal.end() - wal.start());
     }
 
-    /** Verifies a file and records the result. Returns its size, or 0 if it has been deleted. */
+    /** Verifies the small files that describe the data files, and rewrites the corrupt ones. */
+    void verifyMetadata() throws IOException {
+        store.scrubMetadata().forEach(name -> rewrote("store/" + name));
+        if (!active.scrubCurrent()) {
+            rewrote("CURRENT");
+        }
+        if (wal != null && wal.failure() == null && !wal.scrubIdentity(walDirectory())) {
+            rewrote("wal/identity");
+        }
+    }
+
+    private void rewrote(String name) {
+        LOG.error("rewrote a corrupt file; no data is lost, but check the disk file={}", name);
+        onRewrite.run();
+    }
+
+    /** Verifies a data file and records the result. Returns its size, or 0 if it is corrupt or has been deleted. */
     long verify(String name) throws IOException {
+        String problem;
         try {
             long bytes = isSegment(name) ? verifySegment(name) : verifyStored(name);
             corruption(name).forget(List.of(name));
             return bytes;
         } catch (CorruptLogException e) {
-            reportIfLive(name, e.reason() + " in " + e.file());
+            problem = e.reason() + " in " + e.file();
         } catch (NoSuchFileException e) {
-            reportIfLive(name, "the file is missing");
+            problem = "the file is missing";
         } catch (CorruptStoreException e) {
-            reportIfLive(name, String.valueOf(e.getMessage()));
+            problem = String.valueOf(e.getMessage());
         } catch (IOException e) {
-            if (String.valueOf(e.getMessage()).contains("Input/output error")) {
-                reportIfLive(name, e.toString()); // a sector that cannot be read has lost its data too
-            } else if (list().contains(name)) {
-                throw e; // an error such as a lack of file descriptors says nothing about the file
+            if (!LocalFiles.isDataLoss(e) && list().contains(name)) {
+                throw e;
+            }
+            problem = e.toString();
+        }
+        if (list().contains(name) && areOf(active.generation())) {
+            report(name, problem);
+            if (name.equals(Image.FILE)) {
+                active.rewriteRows();
+                rewrote(name);
+                outsideStore.forget(List.of(name));
             }
         }
         return 0;
     }
 
-    private void reportIfLive(String name, String problem) throws IOException {
-        if (list().contains(name)) {
-            report(name, problem);
-        }
-    }
-
     private long verifyStored(String name) throws IOException {
+        if (name.equals(Image.FILE)) {
+            return Image.verify(data.image(generation.name()));
+        }
         Path file = data.store(generation.name()).resolve(name);
         long bytes = Files.size(file);
         Checkpoint.verify(file, name);
@@ -115,37 +161,33 @@ final class ScrubbedFiles {
     }
 
     private long verifySegment(String name) throws IOException {
-        long base = Long.parseLong(name.substring(SEGMENT.length()));
-        long written = wal == null ? base : wal.end(); // read first, so that a later segment is in the list
-        long end = bases().stream().filter(next -> next > base).findFirst().orElse(written);
-        try (WalCursor records = new WalCursor(walDirectory(), WalOptions.defaults(), base)) {
-            while (records.end() < end) {
-                // This process has written or recovered all these records, so none of them is a torn tail.
-                if (!records.next() || !records.verify()) {
-                    throw new CorruptLogException(name, records.end(), "a record is corrupt or missing");
-                }
-            }
-        }
-        return end - base;
+        return wal == null ? 0 : wal.scrubSegment(Long.parseLong(name.substring(SEGMENT.length())), walDirectory());
     }
 
-    void report(String name, String problem) {
+    /** Restores a report from before the last start, which has replaced the manifest. */
+    void restore(String name, String problem) {
+        if (!name.startsWith(MANIFEST)) {
+            report(name, problem);
+        }
+    }
+
+    private void report(String name, String problem) {
         corruption(name).report(name, problem);
     }
 
     private Corruption corruption(String name) {
-        return isSegment(name) ? segments : store.corruption();
+        return isSegment(name) || name.equals(Image.FILE) ? outsideStore : store.corruption();
     }
 
     /** Returns the problem of each corrupt file. */
     Map<String, String> corrupt() {
         Map<String, String> all = new TreeMap<>(store.corruption().files());
-        all.putAll(segments.files());
+        all.putAll(outsideStore.files());
         return all;
     }
 
     /** Adds the segment in which a reader of the WAL has found corruption, and forgets the files that were deleted. */
-    void refresh() throws IOException {
+    void refresh() {
         long from = wal == null ? 0 : wal.intactFrom();
         if (from > intactFrom) {
             intactFrom = from;
@@ -155,10 +197,29 @@ final class ScrubbedFiles {
                     .ifPresent(base -> report(SEGMENT + base, "a record before offset " + from + " is corrupt"));
         }
         List<String> deleted = new ArrayList<>(corrupt().keySet());
-        deleted.remove(Corruption.UNKNOWN_FILE);
+        deleted.removeIf(name -> name.equals(Corruption.UNKNOWN_FILE) || name.startsWith(MANIFEST));
         if (!deleted.isEmpty()) {
             deleted.removeAll(list());
             deleted.forEach(name -> corruption(name).forget(List.of(name)));
+        }
+    }
+
+    /** Ends a corrupt WAL segment and persists the rows, unless a start already needs none that is corrupt. */
+    void bypassCorruptSegments() throws IOException {
+        Keyspace keyspace = generation.keyspace();
+        if (wal == null || keyspace.failure() != null || !areOf(active.generation())) {
+            return;
+        }
+        long from = wal.intactFrom();
+        if (from > rolledFrom && keyspace.rollCorruptWal()) {
+            rolledFrom = from;
+            unneededTo = wal.end();
+            wal.sync();
+        }
+        if (unneededTo > 0 && keyspace.state().offset() >= unneededTo) { // a replica applies the WAL later
+            active.keepRows();
+            LOG.info("a start no longer needs the corrupt part of the WAL offset={}", unneededTo);
+            unneededTo = 0;
         }
     }
 

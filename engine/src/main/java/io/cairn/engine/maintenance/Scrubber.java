@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodically verifies the checksums of all SST files, blob files and WAL segments, and keeps track of the corrupt
+ * Periodically verifies the checksums of all files that a start needs ({@link ScrubbedFiles}), and keeps track of the corrupt
  * ones. It reads one file at a time and then pauses in proportion to its size. Its position is saved after each file.
  *
  * <p><i>Thread-safe.</i>
@@ -33,11 +33,12 @@ public final class Scrubber {
     /**
      * What INFO shows.
      *
-     * @param corruptFiles the number of corrupt SST and blob files
+     * @param corruptFiles the number of corrupt files other than WAL segments
      * @param corruptSegments the number of corrupt WAL segments
      * @param problem describes one corrupt file, of the row store if there is one; empty if there is none
      * @param completedMillis the Unix time at which the last complete scrub ended, or 0
      * @param verifiedBytes the total since this process started
+     * @param rewrittenFiles the number of corrupt files that were rewritten without a loss since this process started
      */
     public record Status(
             long corruptFiles,
@@ -45,7 +46,8 @@ public final class Scrubber {
             String problem,
             boolean isInProgress,
             long completedMillis,
-            long verifiedBytes) {}
+            long verifiedBytes,
+            long rewrittenFiles) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
     private static final long IDLE_MILLIS = 1000;
@@ -58,6 +60,7 @@ public final class Scrubber {
     private final Clock clock;
     private final AtomicBoolean isRequested = new AtomicBoolean();
     private final AtomicLong verifiedBytes = new AtomicLong();
+    private final AtomicLong rewrittenFiles = new AtomicLong();
     private volatile Settings settings = new Settings(0, Long.MAX_VALUE);
     private volatile @Nullable ScrubbedFiles files;
     private volatile ScrubState state = ScrubState.initial("");
@@ -105,7 +108,8 @@ public final class Scrubber {
                 problem,
                 isPending || now.isInProgress(),
                 now.completedMillis(),
-                verifiedBytes.get());
+                verifiedBytes.get(),
+                rewrittenFiles.get());
     }
 
     /** Returns the time until {@link #runOnce} has work. */
@@ -125,6 +129,7 @@ public final class Scrubber {
         if (!state.isInProgress() && (isRequested.get() || isDue() && current.totalBytes() > 0)) {
             LOG.info("scrub started bytes={}", current.totalBytes());
             state = state.started(clock.wallMillis());
+            current.verifyMetadata();
         }
         if (state.isInProgress()) {
             isRequested.set(false);
@@ -137,6 +142,7 @@ public final class Scrubber {
             next.write(data);
             saved = next;
         }
+        current.bypassCorruptSegments();
         return state.isInProgress() && pauseMillis() <= 0;
     }
 
@@ -146,11 +152,11 @@ public final class Scrubber {
         if (known != null && known.areOf(generation)) {
             return known;
         }
-        ScrubbedFiles opened = new ScrubbedFiles(data, generation);
+        ScrubbedFiles opened = new ScrubbedFiles(data, active, generation, rewrittenFiles::incrementAndGet);
         ScrubState stored = ScrubState.read(data);
         boolean isValid = stored != null && stored.generation().equals(generation.name());
         state = stored != null && isValid ? stored : ScrubState.initial(generation.name());
-        state.corrupt().forEach(opened::report);
+        state.corrupt().forEach(opened::restore);
         saved = state;
         remaining = null;
         openedMillis = clock.monotonicMillis();

@@ -10,9 +10,8 @@ public final class CorruptStoreException extends StorageException {
     private static final long serialVersionUID = 1;
 
     /** The advice that is appended to messages about corrupt files. */
-    public static final String ADVICE =
-            ": restore the files from a backup, or start with an empty data directory and replicate the data from"
-                    + " another node (replicaof)";
+    public static final String ADVICE = ": the data is corrupt; replicate it from another node or restore a backup."
+            + " Without either, keep the readable keys with REPAIR, or with cairn salvage DIR NEW if the server is stopped";
 
     /** Creates an exception for corruption that RocksDB reported. */
     public CorruptStoreException(String message, Throwable cause) {

@@ -16,6 +16,7 @@ public enum Refusal {
     DISK_FULL("MISCONF Cairn has stopped accepting writes because the disk is full"),
     LOG_NOT_WRITTEN("MISCONF Errors writing to the write-ahead log"),
     STORAGE_FAILURE("MISCONF Cairn has stopped accepting writes after a storage failure"),
+    REPAIRING("MISCONF Cairn has stopped accepting writes until the repair of its data has finished"),
     SAVE_FAILED("MISCONF Redis is configured to save RDB snapshots"),
     MAXMEMORY("OOM command not allowed when used memory > 'maxmemory'"),
     HEAP("OOM heap budget exceeded"),

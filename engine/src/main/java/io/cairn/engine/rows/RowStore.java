@@ -67,7 +67,7 @@ public interface RowStore extends RowView, RowSink {
     }
 
     /**
-     * Starts warming the caches of a newly opened store in the background.
+     * Starts warming the caches in the background. Call it once, when recovery has ended and the store goes into service.
      *
      * @param versionOfElements maps a META row to the version whose rows are read by point lookups, or to -1
      */
@@ -216,6 +216,14 @@ public interface RowStore extends RowView, RowSink {
     /** The files in which reads, compactions or a scrub have found corruption. */
     default Corruption corruption() {
         return new Corruption();
+    }
+
+    /**
+     * Verifies the files that list the {@link #files}, and rewrites corrupt ones. Returns the names of those that it has
+     * rewritten, and reports the others to {@link #corruption}.
+     */
+    default List<String> scrubMetadata() {
+        return List.of();
     }
 
     /** The heap temporarily used by large rows that are waiting to be flushed. */

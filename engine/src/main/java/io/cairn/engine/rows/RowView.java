@@ -33,6 +33,14 @@ public interface RowView extends AutoCloseable {
     RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode);
 
     /**
+     * Opens a forward cursor over the keys that occur outside the corrupt blocks of a range. It may include deleted
+     * and unreadable rows, so the caller must look up each key with {@link #get}.
+     */
+    default RowCursor candidateKeys(Family family, byte[] from, byte[] to) {
+        return cursor(family, from, to, ReadOptions.DISK_ONCE);
+    }
+
+    /**
      * A read-ahead hint: the caller is reading a collection's rows in key order, is at {@code key}, and continues
      * towards {@code last}, in either direction. Both keys start with the collection's version.
      *

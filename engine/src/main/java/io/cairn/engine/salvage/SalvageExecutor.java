@@ -33,6 +33,12 @@ final class SalvageExecutor implements CommandExecutor {
         String name = word(args[0]);
         List<DbKey> keys = new ArrayList<>();
         commands.keys(db, args, (key, ofDb) -> keys.add(new DbKey(ofDb, key)));
+        for (DbKey key : keys) {
+            // A lost range can have intact keys from other files.
+            if (lost.contains(key.db(), key.key()) && batch.readStored(key.db(), key.key()) != null) {
+                lost.recover(key.db(), key.key());
+            }
+        }
         if (overwrites(name, args)) {
             keys.forEach(key -> lost.recover(key.db(), key.key()));
         } else if (dependsOnLostKey(name, args, keys)) {

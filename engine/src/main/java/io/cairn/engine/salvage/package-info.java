@@ -1,6 +1,7 @@
 /**
  * Copies what can still be read from a corrupt data directory into a new one. {@link io.cairn.engine.salvage.Salvage}
- * is the entry point, and only the command line tool uses it.
+ * does that for a stopped directory. The repair of a running engine uses only
+ * {@link io.cairn.engine.salvage.ReadableKeys}.
  */
 @NullMarked
 package io.cairn.engine.salvage;

@@ -92,6 +92,7 @@ final class CommandList {
         commands.addAll(parts.saves().commands());
         commands.addAll(parts.backups().commands());
         commands.add(ScrubCommand.of(parts.engine().janitor().scrubber()));
+        commands.add(RepairCommand.of(parts));
         commands.addAll(parts.migrate().commands());
         commands.addAll(new MemoryCommands(
                         info.section("Memory"),

@@ -1,6 +1,7 @@
 package io.cairn.server;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.Repair;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.maintenance.Scrubber;
 import io.cairn.engine.rows.Refusal;
@@ -147,7 +148,14 @@ final class ServerSection {
                     .add("corrupt_detail", scrub.problem())
                     .add("scrub_in_progress", scrub.isInProgress() ? 1 : 0)
                     .add("scrub_last_time", scrub.completedMillis() / 1000)
-                    .add("scrub_verified_bytes", scrub.verifiedBytes());
+                    .add("scrub_verified_bytes", scrub.verifiedBytes())
+                    .add("scrub_rewritten_files", scrub.rewrittenFiles());
+            boolean isRepairing = engine.repair().isInProgress(); // read first, so that an ended repair has its result
+            Repair.Result repair = engine.repair().result();
+            fields.add("repair_in_progress", isRepairing ? 1 : 0)
+                    .add("repair_last_status", InfoValues.status(repair == null || repair.isSuccess()))
+                    .add("repair_lost_keys", repair == null ? 0 : repair.lostKeys())
+                    .add("repair_detail", repair == null ? "" : repair.detail());
         });
     }
 }

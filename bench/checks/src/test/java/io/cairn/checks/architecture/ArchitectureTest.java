@@ -246,6 +246,7 @@ class ArchitectureTest {
                     "engine.salvage",
                     "engine.directory",
                     "engine.entry",
+                    "engine.inspect",
                     "engine.keyspace",
                     "engine.keyspace.batch",
                     "engine.keyspace.state",
@@ -322,7 +323,13 @@ class ArchitectureTest {
                     "MemoryCheckpoint",
                     "MemoryCursor",
                     "MemoryRowStore"),
-            new Together("a database, and cursors over it", "engine.rows.rocks", "RocksCursor", "RocksDatabase"),
+            new Together(
+                    "a database, and cursors over it",
+                    "engine.rows.rocks",
+                    "FileMergeCursor",
+                    "RocksCursor",
+                    "RocksDatabase",
+                    "SstKeys"),
             new Together(
                     "an element lies in the rows' layout",
                     "engine.types.element",

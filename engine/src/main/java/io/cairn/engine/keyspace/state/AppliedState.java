@@ -5,6 +5,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.StateKeys;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.wal.LogIdentity;
 import java.nio.ByteBuffer;
@@ -42,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Guarded by the commit lock; {@link #offset}, {@link #keys} and {@link #expires} may be read by any thread.</i>
  */
 public final class AppliedState {
-    static final byte[] APPLIED_KEY = "applied".getBytes(StandardCharsets.US_ASCII);
-    static final byte[] LAYOUT_KEY = "layout".getBytes(StandardCharsets.US_ASCII);
+    static final byte[] APPLIED_KEY = StateKeys.APPLIED;
+    static final byte[] LAYOUT_KEY = StateKeys.LAYOUT;
 
     /** The maximum number of databases. */
     public static final int MAX_DATABASES = 65_536;
@@ -81,6 +82,7 @@ public final class AppliedState {
     private final @Nullable CountRows rows; // null if the applied row holds the counts
     private boolean layoutChanged = true;
     private boolean hasSplitRows;
+    private boolean hasAllCounts = true; // only a salvage does without some
 
     private AppliedState(LogIdentity identity, int[] namespaces, int nextNamespace, boolean hasSlots) {
         this.identity = identity;
@@ -234,6 +236,11 @@ public final class AppliedState {
     /** Returns the number of keys in a space. */
     public long keysOf(int space) {
         return keys.get(space);
+    }
+
+    /** Returns whether a space has keys, or its count could not be read. */
+    public boolean mayHaveKeys(int space) {
+        return keysOf(space) > 0 || !hasAllCounts;
     }
 
     /** Returns the number of keys with an expiry in a space. */
@@ -452,7 +459,7 @@ public final class AppliedState {
      *
      * @throws StorageException if a row has an unknown format, or a database beyond the configured number holds keys
      */
-    static AppliedState read(RowView view, byte[] applied, byte[] layout, int databases) {
+    static AppliedState read(RowView view, byte[] applied, byte[] layout, int databases, boolean skipsCorrupt) {
         AppliedState state = decodeLayout(ByteBuffer.wrap(layout), databases);
         ByteBuffer row = ByteBuffer.wrap(applied);
         boolean wereMany = row.get(0) == MANY_FORMAT;
@@ -462,7 +469,8 @@ public final class AppliedState {
         state.versions = row.getLong();
         CountRows rows = state.rows;
         if (wereMany || state.hasSlots) {
-            CountRows.read(view, state.hasSlots ? SystemRows.SLOT : SystemRows.DATABASE, state::stored);
+            state.hasAllCounts = CountRows.read(
+                    view, state.hasSlots ? SystemRows.SLOT : SystemRows.DATABASE, skipsCorrupt, state::stored);
             if (rows != null) {
                 rows.written();
             }

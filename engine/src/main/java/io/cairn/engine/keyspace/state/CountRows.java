@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.state;
 
+import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
@@ -80,7 +81,8 @@ final class CountRows {
         changed.set(0, rows);
     }
 
-    static void read(RowView view, byte prefix, Visitor visitor) {
+    /** Visits the rows, and returns false if it has skipped some. */
+    static boolean read(RowView view, byte prefix, boolean skipsCorrupt, Visitor visitor) {
         byte[] to = {(byte) (prefix + 1)};
         try (RowCursor cursor = view.cursor(Family.SYSTEM, new byte[] {prefix}, to, ReadOptions.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
@@ -88,6 +90,12 @@ final class CountRows {
                 int number = ByteBuffer.wrap(cursor.key()).getShort(1) & 0xFFFF;
                 visitor.counts(number, counts.getLong(), counts.getLong());
             }
+            return true;
+        } catch (CorruptStoreException e) {
+            if (!skipsCorrupt) {
+                throw e;
+            }
+            return false;
         }
     }
 }

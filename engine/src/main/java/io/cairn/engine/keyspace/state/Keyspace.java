@@ -10,6 +10,7 @@ import io.cairn.engine.rows.Refusal;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.LogIdentity;
@@ -56,6 +57,7 @@ public final class Keyspace implements AutoCloseable {
     private static final long BEHIND_NANOS = 1_000_000;
     private static final String RENEWABLE =
             ". Reads continue, and writes resume automatically once the cause is fixed.";
+    private static final String CORRUPT = ". Reads continue.";
     private static final String PERMANENT = ". Reads continue. Check the server log and the disk, then restart.";
 
     private final RowStore store;
@@ -71,6 +73,7 @@ public final class Keyspace implements AutoCloseable {
     private volatile @Nullable StorageException failure;
     private volatile @Nullable StorageException refused; // why the last commit was refused, if the next may succeed
 
+    private volatile boolean isFrozen;
     private volatile Divergence divergence = Divergence.unrecorded();
 
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
@@ -150,7 +153,16 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /** The applied state that a store holds, or null if the store is new. */
-    public static @Nullable AppliedState readState(io.cairn.engine.rows.RowView view, int databases) {
+    public static @Nullable AppliedState readState(RowView view, int databases) {
+        return readState(view, databases, false);
+    }
+
+    /** Like {@link #readState(RowView, int)}, but omits the key counts that are in corrupt blocks. */
+    public static @Nullable AppliedState readSalvagedState(RowView view, int databases) {
+        return readState(view, databases, true);
+    }
+
+    private static @Nullable AppliedState readState(RowView view, int databases, boolean skipsCorrupt) {
         byte[] applied = view.get(Family.SYSTEM, AppliedState.APPLIED_KEY, ReadOptions.DISK);
         byte[] layout = view.get(Family.SYSTEM, AppliedState.LAYOUT_KEY, ReadOptions.DISK);
         if (applied == null && layout == null) {
@@ -160,7 +172,7 @@ public final class Keyspace implements AutoCloseable {
             throw new StorageException("row store has only one of its two state rows: restore it from a backup, or "
                     + "start with an empty directory and resynchronize from another node");
         }
-        return AppliedState.read(view, applied, layout, databases);
+        return AppliedState.read(view, applied, layout, databases, skipsCorrupt);
     }
 
     /** The applied offset that would survive a crash now, or -1 if none would. */
@@ -225,15 +237,27 @@ public final class Keyspace implements AutoCloseable {
         cause = cause == null ? store.failure() : cause;
         Wal log = wal;
         cause = cause == null && log != null ? log.failure() : cause;
-        return cause == null
-                ? null
-                : Refusal.STORAGE_FAILURE.text() + ": " + cause.getMessage() + (isRenewable() ? RENEWABLE : PERMANENT);
+        if (isFrozen || cause == null) {
+            return isFrozen ? Refusal.REPAIRING.text() : null;
+        }
+        String outlook = cause instanceof CorruptStoreException ? CORRUPT : isRenewable() ? RENEWABLE : PERMANENT;
+        return Refusal.STORAGE_FAILURE.text() + ": " + cause.getMessage() + outlook;
+    }
+
+    /** Refuses all writes while a repair copies the rows, or accepts them again. No commit is in progress on return. */
+    public void freeze(boolean frozen) {
+        runBetweenCommits(() -> isFrozen = frozen);
+    }
+
+    /** Returns whether writes are refused for a repair. */
+    public boolean isFrozen() {
+        return isFrozen;
     }
 
     /** Why the last write was refused, as an error reply, or null if it was not; the next one may succeed. */
     public @Nullable String refusal() {
         StorageException last = refused;
-        return last == null ? failure() : last.getMessage();
+        return last == null || isFrozen ? failure() : last.getMessage();
     }
 
     /** Returns whether the rows reflect the last commit, regardless of the WAL's state. */
@@ -247,7 +271,7 @@ public final class Keyspace implements AutoCloseable {
     public boolean isRenewable() {
         Throwable cause = failure;
         cause = cause == null ? store.failure() : cause;
-        return cause == null || store.durable() && !(cause instanceof CorruptStoreException);
+        return !isFrozen && (cause == null || (store.durable() && !(cause instanceof CorruptStoreException)));
     }
 
     /**
@@ -627,6 +651,17 @@ public final class Keyspace implements AutoCloseable {
     /** Discards the parts of an incomplete record. */
     public void dropParts() {
         toLog(Wal::dropParts);
+    }
+
+    /** See {@link Wal#rollIfCorrupt}. */
+    public boolean rollCorruptWal() throws IOException {
+        Wal log = wal;
+        appendLock.lock();
+        try {
+            return log == null || log.rollIfCorrupt();
+        } finally {
+            appendLock.unlock();
+        }
     }
 
     private interface LogWork {

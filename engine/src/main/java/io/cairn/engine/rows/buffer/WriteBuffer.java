@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.buffer;
 
 import io.cairn.engine.rows.BatchRows;
+import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.Refusal;
@@ -77,7 +78,8 @@ public final class WriteBuffer {
 
         /**
          * Returns the write rate that the target currently accepts, in bytes per second; 0 means unlimited. It is called
-         * after each flush, and at least once per second in between.
+         * after each flush, and at least once per second in between. If it throws a {@link StorageException}, the
+         * buffer fails as it does after a failed flush.
          *
          * @param filledBytes how much all batches so far have filled the memtables
          */
@@ -582,7 +584,10 @@ public final class WriteBuffer {
             throw new StorageException("row store is closed");
         }
         if (cause != null) {
-            throw new StorageException("an earlier memtable flush failed: " + cause.getMessage(), cause);
+            String message = "an earlier memtable flush failed: " + cause.getMessage();
+            throw cause instanceof CorruptStoreException
+                    ? new CorruptStoreException(message, cause)
+                    : new StorageException(message, cause);
         }
     }
 

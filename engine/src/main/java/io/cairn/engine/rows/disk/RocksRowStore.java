@@ -33,9 +33,11 @@ import io.cairn.engine.rows.cache.RandomKeys;
 import io.cairn.engine.rows.cache.RangeCache;
 import io.cairn.engine.rows.cache.RangeCursor;
 import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.rocks.BackgroundErrors;
 import io.cairn.engine.rows.rocks.CacheHitEstimator;
 import io.cairn.engine.rows.rocks.CompactionPacer;
 import io.cairn.engine.rows.rocks.CompressionStatistics;
+import io.cairn.engine.rows.rocks.ManifestCopy;
 import io.cairn.engine.rows.rocks.ReadAhead;
 import io.cairn.engine.rows.rocks.RocksCheckpoint;
 import io.cairn.engine.rows.rocks.RocksDatabase;
@@ -43,6 +45,7 @@ import io.cairn.engine.rows.rocks.RocksDirectory;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.rows.rocks.RocksWriter;
 import io.cairn.engine.rows.rocks.SstIngester;
+import io.cairn.engine.rows.rocks.StateCopy;
 import io.cairn.engine.rows.rocks.TableSizes;
 import io.cairn.wal.BootId;
 import io.cairn.wal.Threads;
@@ -109,6 +112,10 @@ public final class RocksRowStore implements RowStore {
     private final SstIngester files;
     private final RocksWriter writer;
     private final RocksOptions options;
+    private final ManifestCopy manifestCopy;
+    private final StateCopy stateCopy;
+    private final BackgroundErrors backgroundErrors;
+    private final ReentrantLock ingesting = new ReentrantLock(); // keeps the state copy out of a flush
     private final @Nullable CachedRows cached;
     private final @Nullable RowCache metas;
     private final @Nullable RowCache elements;
@@ -149,6 +156,9 @@ public final class RocksRowStore implements RowStore {
         this.readPool = new ReadPool(database.reads());
         this.files = new SstIngester(database, writer, directory);
         this.pacer = new CompactionPacer(database);
+        this.manifestCopy = new ManifestCopy(database, directory);
+        this.backgroundErrors = new BackgroundErrors(database, directory, options);
+        this.stateCopy = new StateCopy(database, directory);
         this.buffer = new WriteBuffer(new Flush(), options.writeBufferBytes(), directory, files.flushedFrame());
         this.idle = new IdleCompactor(database, writer, buffer, options);
         this.tables = new TableSizes(directory);
@@ -186,9 +196,14 @@ public final class RocksRowStore implements RowStore {
             FutureTask<?> task = new FutureTask<>(beforeFlush, null);
             Thread thread = Threads.startDaemon("rows-flush-sync", task);
             MemoryPool.Lease copies = options.pool().lease(NATIVE_COPIES * memtable.heapBytes());
+            ingesting.lock();
             try {
                 files.flush(memtable, progress, () -> awaitSuccess(thread, task));
+                updateCopies();
+            } catch (CorruptStoreException e) {
+                throw backgroundErrors.recorded(e);
             } finally {
+                ingesting.unlock();
                 copies.close();
                 Threads.join(thread);
             }
@@ -200,7 +215,21 @@ public final class RocksRowStore implements RowStore {
 
         @Override
         public long bytesPerSecond(long filledBytes) {
+            backgroundErrors.check();
+            updateCopies();
             return pacer.update(filledBytes);
+        }
+    }
+
+    /** Updates the copies that a salvage needs, unless another thread is flushing and will do so. */
+    private void updateCopies() {
+        if (ingesting.tryLock()) {
+            try {
+                manifestCopy.update();
+                stateCopy.update();
+            } finally {
+                ingesting.unlock();
+            }
         }
     }
 
@@ -423,6 +452,17 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
+    public RowCursor candidateKeys(Family family, byte[] from, byte[] to) {
+        return GapCursor.merged(
+                () -> buffer.pin(family),
+                (low, high, isLimited) -> database.candidateKeys(family, low, high),
+                new Gaps(),
+                from,
+                to,
+                true);
+    }
+
+    @Override
     public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random) {
         byte[] end = MetaKey.of(namespace + 1, new byte[0]);
         return randomKeys.draw(namespace, count, mode, random, from -> cursor(Family.META, from, end, mode));
@@ -484,6 +524,7 @@ public final class RocksRowStore implements RowStore {
 
     @Override
     public void refillCaches(ToLongFunction<byte[]> versionOfElements) {
+        backgroundErrors.inService();
         if (refill != null) {
             betweenCommits(() -> refill.start(versionOfElements));
         }
@@ -696,6 +737,7 @@ public final class RocksRowStore implements RowStore {
     private void link(Path directory, Consumer<Runnable> guard) {
         buffer.between(() -> {
             buffer.flush(guard);
+            manifestCopy.requireIntact();
             writer.linkFlushed(directory);
         });
     }
@@ -703,6 +745,7 @@ public final class RocksRowStore implements RowStore {
     @Override
     public void linkPersisted(Path directory) {
         buffer.between(() -> {
+            manifestCopy.requireIntact();
             writer.linkFlushed(directory);
             files.linkUnfinished(directory);
         });
@@ -745,6 +788,11 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
+    public List<String> scrubMetadata() {
+        return manifestCopy.scrub();
+    }
+
+    @Override
     public boolean durable() {
         return true;
     }
@@ -780,6 +828,9 @@ public final class RocksRowStore implements RowStore {
         pacer.lift();
         files.suspendPacing();
         buffer.close();
+        if (!database.isClosed()) {
+            updateCopies();
+        }
         ahead.close();
         readPool.threads().close();
         betweenCommits(writer::close);

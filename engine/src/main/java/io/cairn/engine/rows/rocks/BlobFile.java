@@ -1,7 +1,8 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
-import java.io.BufferedInputStream;
+import io.cairn.engine.rows.Family;
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -10,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
+import org.rocksdb.CompressionType;
 
 /**
  * Verifies a RocksDB blob file. RocksDB itself checks a blob only when it reads the whole value into memory, and does
@@ -30,7 +32,6 @@ final class BlobFile {
     private static final int HEADER_BYTES = 30;
     private static final int RECORD_HEADER_BYTES = 32;
     private static final int FOOTER_BYTES = 32;
-    private static final int READ_BYTES = 256 << 10;
     private static final int MASK_DELTA = 0xA282EAD8;
     private static final int COMPRESSION_OFFSET = 13;
     private static final int SAMPLED_RECORDS = 64;
@@ -42,8 +43,10 @@ final class BlobFile {
     static void verify(Path file) throws IOException {
         long end = Files.size(file) - FOOTER_BYTES;
         require(end >= HEADER_BYTES, "the file is truncated", 0);
-        try (InputStream in = new BufferedInputStream(Files.newInputStream(file), READ_BYTES)) {
-            require(read(in, HEADER_BYTES).getInt(0) == MAGIC, "bad magic number", 0);
+        try (InputStream in = LocalFiles.readUncached(file)) {
+            ByteBuffer fileHeader = read(in, HEADER_BYTES);
+            require(fileHeader.getInt(0) == MAGIC, "bad magic number", 0);
+            require(isPlausible(fileHeader), "header is corrupt", 0);
             byte[] chunk = new byte[64 << 10];
             long records = 0;
             for (long at = HEADER_BYTES; at < end; records++) {
@@ -61,6 +64,14 @@ final class BlobFile {
             ByteBuffer footer = read(in, FOOTER_BYTES);
             require(isIntact(footer, 28) && footer.getLong(4) == records, "footer is corrupt or missing", end);
         }
+    }
+
+    /** The header has no checksum. It has the version 1, a column family, no TTL, and a compression that Cairn can write. */
+    private static boolean isPlausible(ByteBuffer header) {
+        return header.getInt(4) == 1
+                && Integer.compareUnsigned(header.getInt(8), Family.values().length) < 0
+                && header.get(COMPRESSION_OFFSET - 1) == 0
+                && Byte.toUnsignedInt(header.get(COMPRESSION_OFFSET)) <= CompressionType.ZSTD_COMPRESSION.getValue();
     }
 
     /** The uncompressed size of the first values divided by their stored size. A compressed value starts with the former. */
@@ -103,7 +114,7 @@ final class BlobFile {
         return masked(crc) == bytes.getInt(length);
     }
 
-    private static int masked(CRC32C crc) {
+    static int masked(CRC32C crc) {
         return Integer.rotateRight((int) crc.getValue(), 15) + MASK_DELTA;
     }
 

@@ -9,7 +9,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 
 /**
- * Verifies an SST or blob file, without opening its store.
+ * Verifies an SST or blob file without opening its store, and without the page cache where the file system allows it.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -34,15 +34,32 @@ public final class FileChecksums {
             BlobFile.verify(file);
             return;
         }
-        try (Options options = new Options();
-                SstFileReader reader = new SstFileReader(options)) {
-            reader.open(file.toString());
-            reader.verifyChecksum();
+        try {
+            verifyTable(file);
         } catch (RocksDBException e) {
             if (RocksFailures.of("verify " + file, e) instanceof CorruptStoreException) {
                 throw new CorruptStoreException(String.valueOf(e.getMessage()), e);
             }
             throw new IOException("cannot read " + file + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static void verifyTable(Path file) throws RocksDBException {
+        try {
+            verifyTable(file, true);
+        } catch (RocksDBException e) {
+            if (!String.valueOf(e.getMessage()).contains("Invalid argument")) {
+                throw e;
+            }
+            verifyTable(file, false); // the file system has no direct I/O
+        }
+    }
+
+    private static void verifyTable(Path file, boolean isDirect) throws RocksDBException {
+        try (Options options = new Options().setUseDirectReads(isDirect);
+                SstFileReader reader = new SstFileReader(options)) {
+            reader.open(file.toString());
+            reader.verifyChecksum();
         }
     }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the calling thread.</i>
  */
 public final class InspectedStore implements RowView {
-    private static final RocksOptions OPTIONS = new RocksOptions(
+    static final RocksOptions OPTIONS = new RocksOptions(
             8 << 20,
             0,
             1 << 20,

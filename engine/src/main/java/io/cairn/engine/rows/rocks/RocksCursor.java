@@ -133,7 +133,7 @@ final class RocksCursor implements RowCursor {
                 iterator.status();
             }
         } catch (RocksDBException e) {
-            throw database.reported(RocksFailures.ofRead(e));
+            throw database.readFailure(e);
         } finally {
             database.gate.leave(stripe);
         }

@@ -10,6 +10,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -32,6 +33,7 @@ import org.rocksdb.MutableDBOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileMetaData;
 import org.rocksdb.TickerType;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +57,9 @@ public final class RocksDatabase {
 
     /** The number of tombstones and outdated rows that one move of a limited cursor may skip. */
     public static final long SKIPPED_MAX = 256;
+
+    /** The SST files of a column family in one version of the database. */
+    private record Listing(long version, List<SstFileMetaData> files) {}
 
     /** Per-thread buffers for passing data to and from native code. */
     static final class Buffers {
@@ -82,12 +87,15 @@ public final class RocksDatabase {
             .toArray(CacheHitEstimator[]::new);
 
     private final DiskReads reads = new DiskReads();
+    private final boolean isStrict; // false for a salvage, which does without missing and unreadable files
+    private final Map<Family, Listing> listings = new ConcurrentHashMap<>();
     private volatile Corruption corruption = new Corruption();
 
     private RocksDatabase(String what, RocksDB db, RocksTuning tuning, List<ColumnFamilyHandle> handles) {
         this.gate = new Gate(what);
         this.db = db;
         this.tuning = tuning;
+        this.isStrict = tuning.databaseOptions().paranoidChecks();
         this.handles = handles.toArray(ColumnFamilyHandle[]::new);
     }
 
@@ -125,12 +133,14 @@ public final class RocksDatabase {
                     : RocksDB.open(tuning.databaseOptions(), directory.toString(), tuning.families(), handles);
         } catch (RocksDBException e) {
             tuning.close();
-            throw RocksFailures.of("open " + directory, e);
+            throw RocksFailures.ofOpen(directory, e);
         }
         RocksDatabase database = new RocksDatabase(readOnly ? "checkpoint" : "row store", db, tuning, handles);
         try {
             requireIds(directory, handles);
-            requireFiles(directory, database::files);
+            if (database.isStrict) {
+                requireFiles(directory, database::files);
+            }
         } catch (StorageException e) {
             database.close();
             throw e;
@@ -241,6 +251,34 @@ public final class RocksDatabase {
         return failure;
     }
 
+    /**
+     * Returns the exception for a failed read. An I/O error may be transient, so it counts as corruption only in a
+     * salvage, or in a file that is known to be corrupt.
+     */
+    RuntimeException readFailure(RocksDBException e) {
+        String message = String.valueOf(e.getMessage());
+        boolean isLost = LocalFiles.isDataLoss(e)
+                && (!isStrict || corruption.files().keySet().stream().anyMatch(message::contains));
+        return reported(isLost ? RocksFailures.corrupt("read", e) : RocksFailures.ofRead(e));
+    }
+
+    /** The SST files of a column family. They are listed again only after a change. */
+    List<SstFileMetaData> sstFiles(Family family) {
+        long version = property(family, "rocksdb.current-super-version-number");
+        Listing known = listings.get(family);
+        if (known != null && known.version() == version) {
+            return known.files();
+        }
+        List<SstFileMetaData> files = new ArrayList<>();
+        work(
+                "list its files",
+                open -> open.getColumnFamilyMetaData(handle(family))
+                        .levels()
+                        .forEach(level -> files.addAll(level.files())));
+        listings.put(family, new Listing(version, List.copyOf(files)));
+        return files;
+    }
+
     /** The names of the SST and blob files that hold rows. */
     public List<String> files() {
         List<String> names = new ArrayList<>();
@@ -304,7 +342,7 @@ public final class RocksDatabase {
                 reads.end(mode, begunNanos);
             }
         } catch (RocksDBException e) {
-            throw reported(RocksFailures.ofRead(e));
+            throw readFailure(e);
         } finally {
             gate.leave(stripe);
         }
@@ -335,7 +373,7 @@ public final class RocksDatabase {
         try {
             return read(family, key, persistedReads);
         } catch (RocksDBException e) {
-            throw reported(RocksFailures.ofRead(e));
+            throw readFailure(e);
         } finally {
             gate.leave(stripe);
         }
@@ -403,10 +441,24 @@ public final class RocksDatabase {
         if (lacks(family)) {
             return cursor(Family.SYSTEM, INTERNAL_ROWS, INTERNAL_ROWS, mode, skippedMax); // an empty range
         }
+        byte[] end = to == null && family == Family.SYSTEM ? INTERNAL_ROWS : to;
+        return new FallbackCursor(iterator(family, from, end, mode, skippedMax), () -> {
+            if (!mode.mayWait()) {
+                throw WouldBlockException.INSTANCE;
+            }
+            return new FileMergeCursor(this, family, from, end, false);
+        });
+    }
+
+    /** Implements {@link io.cairn.engine.rows.RowView#candidateKeys}. */
+    public RowCursor candidateKeys(Family family, byte[] from, byte @Nullable [] to) {
+        return new FileMergeCursor(this, family, from, to, true);
+    }
+
+    private RocksCursor iterator(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, long skippedMax) {
         int stripe = gate.enter();
         try {
-            byte[] end = to == null && family == Family.SYSTEM ? INTERNAL_ROWS : to;
-            RocksCursor cursor = new RocksCursor(this, handles[family.ordinal()], from, end, mode, skippedMax);
+            RocksCursor cursor = new RocksCursor(this, handles[family.ordinal()], from, to, mode, skippedMax);
             cursors.add(cursor);
             return cursor;
         } finally {
@@ -422,7 +474,7 @@ public final class RocksDatabase {
         byte[] middle = from;
         boolean half = false;
         long seen = 0;
-        try (RocksCursor cursor = (RocksCursor) cursor(family, low, high, ReadOptions.DISK)) {
+        try (RocksCursor cursor = iterator(family, low, high, ReadOptions.DISK, 0)) {
             if (backward) {
                 cursor.seekToLast();
             } else {

@@ -71,7 +71,7 @@ public final class RocksDirectory {
             boolean isUnchanged =
                     Files.exists(boot) && Arrays.equals(Files.readAllBytes(boot), bootMarker(directory, bootId));
             deleteRocksWal(directory);
-            database = RocksDatabase.open(directory, options);
+            database = RocksDatabase.open(directory, BackgroundErrors.startOptions(directory, options));
             if (!isUnchanged) {
                 Journal.delete(directory);
             }
@@ -134,7 +134,7 @@ public final class RocksDirectory {
                 unknown.add(new String(name, StandardCharsets.UTF_8));
             }
         } catch (RocksDBException e) {
-            throw RocksFailures.of("open " + directory, e);
+            throw RocksFailures.ofOpen(directory, e);
         }
         for (Family family : Family.values()) {
             unknown.remove(family.columnFamily());

@@ -4,7 +4,9 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
@@ -29,12 +31,22 @@ public final class RocksFailures {
         String message = "row store could not " + what + ": " + e.getMessage();
         Status status = e.getStatus();
         if (code(e) == Status.Code.Corruption) {
-            return new CorruptStoreException(message + CorruptStoreException.ADVICE, e);
+            return corrupt(what, e);
         }
         if (status != null && status.getSubCode() == Status.SubCode.NoSpace) {
             return new StoreFullException(message + ": free some disk space", e);
         }
         return new StorageException(message, e);
+    }
+
+    /** The exception for a database that cannot be opened. */
+    static StorageException ofOpen(Path directory, RocksDBException e) {
+        return LocalFiles.isDataLoss(e) ? corrupt("open " + directory, e) : of("open " + directory, e);
+    }
+
+    static CorruptStoreException corrupt(String what, RocksDBException e) {
+        return new CorruptStoreException(
+                "row store could not " + what + ": " + e.getMessage() + CorruptStoreException.ADVICE, e);
     }
 
     /** The exception for a file system failure in the operation {@code what} on the database's files. */

@@ -182,6 +182,24 @@ public record RocksOptions(
         return with(blockCacheBytes, rowCacheBytes, bytes, directReads, maxOpenFiles);
     }
 
+    /** Returns a copy with one more column family option. */
+    RocksOptions withFamilyOption(String option) {
+        return new RocksOptions(
+                blockCacheBytes,
+                maxBlockCacheBytes,
+                rowCacheBytes,
+                pool,
+                writeBufferBytes,
+                backgroundJobs,
+                backgroundBytesPerSecond,
+                blockBytes,
+                compression,
+                directReads,
+                maxOpenFiles,
+                familyOptions.isBlank() ? option : option + ";" + familyOptions,
+                databaseOptions);
+    }
+
     /** Returns a copy with the given direct I/O setting. */
     public RocksOptions withDirectReads(DirectReads use) {
         return with(blockCacheBytes, rowCacheBytes, writeBufferBytes, use, maxOpenFiles);

@@ -259,7 +259,7 @@ public final class RocksWriter implements AutoCloseable {
 
     /** Returns ascending keys that divide the SST files of a column family into parts of about the given size. */
     public List<byte[]> boundaries(Family family, long partBytes) {
-        List<SstFileMetaData> files = files(family);
+        List<SstFileMetaData> files = new ArrayList<>(database.sstFiles(family));
         files.sort(Comparator.comparing(SstFileMetaData::smallestKey, Arrays::compareUnsigned));
         List<byte[]> boundaries = new ArrayList<>();
         long bytes = 0;
@@ -271,16 +271,6 @@ public final class RocksWriter implements AutoCloseable {
             bytes += file.size();
         }
         return boundaries;
-    }
-
-    private List<SstFileMetaData> files(Family family) {
-        List<SstFileMetaData> files = new ArrayList<>();
-        database.work(
-                "list its files",
-                db -> db.getColumnFamilyMetaData(database.handle(family))
-                        .levels()
-                        .forEach(level -> files.addAll(level.files())));
-        return files;
     }
 
     /** Compacts all column families, and collects all the garbage in blob files that the compactions come across. */
@@ -312,7 +302,7 @@ public final class RocksWriter implements AutoCloseable {
     private void compactRange(RocksDB db, Family family, byte @Nullable [] from, byte @Nullable [] to)
             throws RocksDBException {
         Set<String> corrupt = database.corruption().files().keySet();
-        if (!corrupt.isEmpty() && CompactionReach.includes(corrupt, files(family), from, to)) {
+        if (!corrupt.isEmpty() && CompactionReach.includes(corrupt, database.sstFiles(family), from, to)) {
             return;
         }
         try (CompactRangeOptions compaction = new CompactRangeOptions().setExclusiveManualCompaction(false)) {

@@ -328,12 +328,17 @@ public final class SstIngester {
 
     /**
      * Writes rows to a synced SST file, and long rows to the batch. Returns false, and creates no file, if it would be
-     * empty.
+     * empty or the store is corrupt.
      */
     private boolean write(Family family, SortedRun rows, Path file, WriteBatch batch, Progress done)
             throws RocksDBException, IOException {
         RocksTuning tuning = database.tuning();
         boolean isBottommost = isBottommost(family, rows);
+        if (!database.corruption().files().isEmpty()) {
+            // An ingestion reads the blocks that overlap its file, and a flush of RocksDB's memtable reads nothing.
+            put(family, rows, 0, batch);
+            return false;
+        }
         RocksTuning.Placement placement = isBottommost
                 ? RocksTuning.Placement.bottommost(
                         !tuning.compressesWithLz4(family) || CompressionSample.shrinks(rows, tuning.blockBytes(family)))
@@ -383,6 +388,8 @@ public final class SstIngester {
             return !stored.valid();
         } catch (WouldBlockException e) {
             return false; // the range holds many tombstones
+        } catch (CorruptStoreException e) {
+            return false; // the database has recorded the corruption
         }
     }
 

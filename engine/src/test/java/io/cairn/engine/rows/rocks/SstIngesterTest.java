@@ -2,6 +2,8 @@ package io.cairn.engine.rows.rocks;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -16,6 +18,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -141,6 +144,44 @@ class SstIngesterTest {
         store.close();
         store = open(rows);
         requireWindow(3, store);
+    }
+
+    /** Flips a bit in the first block of each file that has the rows of a memtable. */
+    private void corruptLargeFiles() throws IOException {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(rows, "[0-9]*.sst")) {
+            for (Path file : files) {
+                byte[] bytes = Files.readAllBytes(file);
+                if (bytes.length > 4000) {
+                    bytes[20] ^= 1;
+                    Files.write(file, bytes);
+                }
+            }
+        }
+    }
+
+    @Test
+    void flushesRowsThatOverlapACorruptBlock() throws IOException {
+        store.close();
+        corruptLargeFiles();
+        store = open(rows);
+        write(2);
+        store.flush();
+        assertArrayEquals(row(2), store.persisted(Family.ROWS, key(0)));
+        assertFalse(store.corruption().files().isEmpty());
+    }
+
+    @Test
+    void salvageCompletesAFlushThatOverlapsACorruptBlock() throws IOException {
+        failAt("run-3.sst");
+        store.close();
+        Files.deleteIfExists(rows.resolve("run-3.sst"));
+        corruptLargeFiles();
+        try (SalvagedStore salvaged = SalvagedStore.open(rows)) {
+            for (Family family : LARGE) {
+                assertArrayEquals(row(2), salvaged.get(family, key(0), ReadOptions.DISK));
+                assertNull(salvaged.get(family, key(2), ReadOptions.DISK));
+            }
+        }
     }
 
     @Test

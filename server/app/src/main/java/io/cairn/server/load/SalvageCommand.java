@@ -1,7 +1,6 @@
 package io.cairn.server.load;
 
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.inspect.Escapes;
 import io.cairn.engine.salvage.LostKeys;
 import io.cairn.engine.salvage.Salvage;
 import io.cairn.server.config.ConfigFile;
@@ -54,21 +53,12 @@ public final class SalvageCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Salvage.Report report = Salvage.run(source, options(), FileCommands.ofLog());
-        String space = report.lost().hasSlots() ? "slot" : "db";
-        List<LostKeys.Key> keys = report.lost().keys();
-        List<LostKeys.Range> ranges = report.lost().ranges();
-        keys.forEach(key -> console.line("lost key: %s%d %s", space, key.space(), quoted(key.name())));
-        for (LostKeys.Range range : ranges) {
-            byte[] to = range.to();
-            console.line(
-                    "lost range: %s%d from %s to %s",
-                    space, range.space(), quoted(range.from()), to == null ? "the end" : quoted(to));
-        }
-        report.otherLosses().forEach(loss -> console.line("lost: %s", loss));
+        report.losses().lines().forEach(line -> console.line("%s", line));
+        LostKeys lost = report.losses().keys();
         console.line(
                 "salvaged into %s: keys=%d lost_keys=%d lost_ranges=%d offset=%d",
-                target, report.keys(), keys.size(), ranges.size(), report.offset());
-        return report.isComplete() ? ExitStatus.SUCCESS : ExitStatus.PROBLEM_FOUND;
+                target, report.keys(), lost.keys().size(), lost.ranges().size(), report.offset());
+        return report.losses().isEmpty() ? ExitStatus.SUCCESS : ExitStatus.PROBLEM_FOUND;
     }
 
     private EngineOptions options() {
@@ -82,13 +72,5 @@ public final class SalvageCommand implements Callable<Integer> {
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, args.toArray(String[]::new));
         return new EngineSettings(configuration).options();
-    }
-
-    private static String quoted(byte[] name) {
-        StringBuilder text = new StringBuilder("\"");
-        for (byte b : name) {
-            Escapes.append(text, b & 0xFF);
-        }
-        return text.append('"').toString();
     }
 }

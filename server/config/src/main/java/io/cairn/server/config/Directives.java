@@ -159,7 +159,7 @@ public final class Directives {
     public static final Directive SCRUB_PERIOD = WAL_AND_DURABILITY
             .directive(Kind.INTEGER, "scrub-period-seconds", "604800")
             .range(0, Integer.MAX_VALUE)
-            .doc("Period within which the checksums of all SST, blob and WAL files are verified; 0 for only on SCRUB.");
+            .doc("Period within which the checksums of all data files are verified; 0 for only on SCRUB.");
     public static final Directive SCRUB_RATE = WAL_AND_DURABILITY
             .directive(Kind.MEMORY, "scrub-bytes-per-second", "16777216")
             .range(1, 1125899906842624L)

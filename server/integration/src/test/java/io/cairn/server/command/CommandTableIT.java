@@ -64,6 +64,7 @@ final class CommandTableIT {
         mine.keySet()
                 .removeIf(name -> name.equals("backup")
                         || name.equals("quorum")
+                        || name.equals("repair")
                         || name.equals("scrub")
                         || name.startsWith("replcheck")); // only in Cairn
         mine.remove("cluster|syncslots"); // takes the connection over: neither in transactions nor from scripts

@@ -3,11 +3,12 @@ package io.cairn.server.crash;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.keyspace.KeyHash;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.server.cli.Cairn;
 import io.cairn.server.tool.Console;
 import io.cairn.testing.LiveDirectory;
@@ -184,16 +185,20 @@ final class CorruptionIT {
             corrupt(directory, ".sst", values.get(500));
             try (RunningServer replica = RunningServer.start(options);
                     RespClient client = new RespClient(replica.port())) {
-                // The first flush starts the compaction, and a later one finds that RocksDB has stopped.
-                assertThrows(
-                        CorruptStoreException.class,
-                        () -> Await.await("a flush fails", () -> {
-                            awaitWrite(writer, key(0));
-                            Await.awaitInSync(writer, client);
-                            replica.context().keyspace().store().flush();
-                            return false;
-                        }));
-                Await.await("writes stop", () -> replica.context().failure() != null);
+                // A file that overlaps the corrupt one starts the compaction. A write on the primary could wait
+                // forever.
+                Await.await("writes stop", () -> {
+                    byte[] absent = (key(1) + "x").getBytes(ISO_8859_1);
+                    try {
+                        replica.context()
+                                .keyspace()
+                                .maintain(rows -> rows.deleteMeta(KeyHash.of(0, absent), 0, absent));
+                        replica.context().keyspace().store().flush();
+                    } catch (StorageException e) {
+                        assertNotNull(replica.context().failure());
+                    }
+                    return replica.context().failure() != null;
+                });
                 Await.awaitText("code=corrupt_data", () -> client.text("INFO", "health"));
 
                 assertEquals("OK", client.text("REPLICAOF", "127.0.0.1", primary.port()));

@@ -144,13 +144,21 @@ record Health(List<Problem> problems) {
                         "Writes are rejected because the disk has only " + snapshot.number("disk_free_bytes") / MIB
                                 + " MB free.",
                         "Free disk space or delete keys. Writes resume automatically.");
+            case "repairing" ->
+                critical(
+                        found,
+                        "repairing",
+                        "Writes are rejected while REPAIR copies the readable keys.",
+                        "Wait. INFO persistence then names the file that lists the lost keys.");
             case "storage_failure" ->
                 critical(
                         found,
                         "storage_failure",
                         "Writes are rejected after a disk failure.",
-                        "Fix the cause shown in the server log. Storage is reopened automatically within 30 seconds. If the"
-                                + " disk does not recover, promote a replica.");
+                        snapshot.number("corrupt_files") > 0
+                                ? corruptionRemedy(snapshot)
+                                : "Fix the cause shown in the server log. Storage is reopened automatically within 30 seconds. If the"
+                                        + " disk does not recover, promote a replica.");
             default ->
                 critical(
                         found,
@@ -175,21 +183,32 @@ record Health(List<Problem> problems) {
         }
     }
 
+    /** Points to an intact copy if there may be one, because REPAIR gives up the unreadable keys. */
+    private static String corruptionRemedy(InfoValues snapshot) {
+        if (snapshot.has("master_host")) {
+            return "Repeat REPLICAOF, or CLUSTER REPLICATE in a cluster, to force a full resync.";
+        }
+        if (snapshot.groups("slave").values().stream().anyMatch(replica -> replica.number("corrupt") == 0)) {
+            return "Fail over to an intact replica, and then repeat REPLICAOF on this node to force a full resync.";
+        }
+        return "Restore a backup if there is one. Otherwise run REPAIR, which keeps the readable keys and lists the others.";
+    }
+
     private static void corruption(InfoValues snapshot, List<Problem> found) {
         if (snapshot.number("corrupt_files") > 0) {
             critical(
                     found,
                     "corrupt_data",
                     "A data file is corrupt, and some keys cannot be read (" + snapshot.text("corrupt_detail") + ").",
-                    "On a replica, repeat REPLICAOF to force a full resync. On a primary, fail over first, or restore a backup.");
+                    corruptionRemedy(snapshot));
         }
         if (snapshot.number("corrupt_wal_segments") > 0) {
             warning(
                     found,
                     "corrupt_wal",
-                    "A WAL segment is corrupt, so replicas, the archive and crash recovery cannot use it.",
-                    "Check the disk, run BGREWRITEAOF so that recovery does not need the segment, and take a base backup."
-                            + " Retention eventually deletes it.");
+                    "A WAL segment is corrupt, so replicas and the archive cannot use it.",
+                    "Check the disk and take a base backup. The server persists its data so that a start does not need"
+                            + " the segment, and retention eventually deletes it.");
         }
     }
 

@@ -52,7 +52,12 @@ final class KnownFiles {
 
     private List<String> lines() throws IOException {
         Path known = directory.resolve(NAME);
-        List<String> lines = Files.exists(known) ? Files.readAllLines(known, StandardCharsets.UTF_8) : List.of();
+        // Unlike readAllLines, this also decodes corrupt bytes.
+        List<String> lines = Files.exists(known)
+                ? new String(Files.readAllBytes(known), StandardCharsets.UTF_8)
+                        .lines()
+                        .toList()
+                : List.of();
         return !lines.isEmpty() && lines.get(0).equals(FORMAT) ? lines : List.of(FORMAT);
     }
 

@@ -28,7 +28,9 @@ final class CommitWatch {
         boolean isBehind = engine.keyspace().isBehind() && nextOffset == offset;
         boolean isUnsynced =
                 wal != null && wal.policy() == SyncPolicy.ALWAYS && nextDurable < nextOffset && nextDurable == durable;
-        if (engine.context().failure() == null && !isBehind && !isUnsynced) {
+        boolean hasFailed =
+                engine.context().failure() != null && !engine.keyspace().isFrozen(); // a repair ends
+        if (!hasFailed && !isBehind && !isUnsynced) {
             sinceMillis = 0;
         } else if (sinceMillis == 0) {
             sinceMillis = nowMillis;

@@ -1,0 +1,92 @@
+package io.cairn.server;
+
+import io.cairn.engine.Engine;
+import io.cairn.replication.primary.ReplicaFeed;
+import io.cairn.server.command.Call;
+import io.cairn.server.command.Command;
+import io.cairn.server.command.CommandException;
+import io.cairn.server.command.Flag;
+import io.cairn.server.command.Reply;
+import io.cairn.server.config.BackupDirectives;
+
+/**
+ * The REPAIR command. A {@link Repair} gives up the unreadable keys, so the command points to any intact copy first.
+ *
+ * <p><i>Immutable.</i>
+ */
+final class RepairCommand {
+    private static final long MIB = 1 << 20;
+
+    private final Engine engine;
+    private final Components parts;
+
+    private RepairCommand(Components parts) {
+        this.engine = parts.engine();
+        this.parts = parts;
+    }
+
+    static Command of(Components parts) {
+        return Command.of("repair", -1, new RepairCommand(parts)::repair)
+                .flags(Flag.ADMIN, Flag.NOSCRIPT, Flag.NO_MULTI, Flag.STALE, Flag.OFF_LOOP)
+                .group("server")
+                .build();
+    }
+
+    private Reply repair(Call call) {
+        boolean isForced = call.count() == 2 && call.is(1, "force");
+        if (call.count() > 1 && !isForced) {
+            throw CommandException.syntax();
+        }
+        if (!engine.repair().isInProgress()) {
+            requireRepairable();
+            if (!isForced) {
+                requireNoIntactCopy();
+            }
+            requireSpace();
+            if (engine.repair().start()) {
+                return Reply.simple("Background repair started");
+            }
+        }
+        throw new CommandException("ERR a repair is already in progress");
+    }
+
+    private void requireRepairable() {
+        if (engine.keyspace().store().corruption().files().isEmpty()) {
+            throw new CommandException(
+                    "ERR no file of the row store is known to be corrupt. SCRUB verifies all files.");
+        }
+        if (engine.isReplica()) {
+            throw new CommandException(
+                    "ERR this node is a replica. Repeat REPLICAOF host port, or CLUSTER REPLICATE id,"
+                            + " which replaces its data with the primary's.");
+        }
+        if (engine.context().committed().required() > 0) {
+            throw new CommandException("ERR a repair would drop writes that replicas have acknowledged. Fail over to"
+                    + " a replica, or set min-replicas-to-ack to 0 if none is intact.");
+        }
+    }
+
+    private void requireNoIntactCopy() {
+        String force = " REPAIR FORCE gives up the unreadable keys instead";
+        for (ReplicaFeed replica : parts.replication().replication().feeds().all()) {
+            if (replica.hello().canTakeOver() && !replica.isCorrupt()) {
+                throw new CommandException(
+                        "ERR the replica at " + replica.host() + " may have an intact copy. Fail over"
+                                + " to it, and then resynchronize this node." + force + ", also on the replicas.");
+            }
+        }
+        if (!parts.configuration().text(BackupDirectives.ARCHIVE_DIR).isEmpty()
+                || !parts.configuration().text(BackupDirectives.ARCHIVE_COMMAND).isEmpty()) {
+            throw new CommandException(
+                    "ERR the archive may have an intact copy. Restore it with cairn backup restore." + force + ".");
+        }
+    }
+
+    private void requireSpace() {
+        long needed = engine.keyspace().store().fileBytes();
+        if (engine.janitor().spareBytes() < needed) {
+            throw new CommandException("ERR a repair copies the data, and needs " + (needed / MIB + 1)
+                    + " MB of free disk space above min-free-disk-bytes.");
+        }
+    }
+}
