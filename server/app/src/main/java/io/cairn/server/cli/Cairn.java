@@ -3,6 +3,7 @@ package io.cairn.server.cli;
 import io.cairn.server.backup.tool.BackupTool;
 import io.cairn.server.inspect.CheckCommand;
 import io.cairn.server.inspect.LogCommand;
+import io.cairn.server.join.CheckMembersCommand;
 import io.cairn.server.join.JoinCommand;
 import io.cairn.server.launch.Secrets;
 import io.cairn.server.load.LoadTool;
@@ -84,6 +85,7 @@ public final class Cairn {
         all.add(ClusterCommand.command(console));
         all.add(new CommandLine(new RebalanceTool(console)));
         all.add(new CommandLine(new JoinCommand(console)));
+        all.add(new CommandLine(new CheckMembersCommand(console)));
         return all;
     }
 }

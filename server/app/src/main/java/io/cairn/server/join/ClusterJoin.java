@@ -1,5 +1,6 @@
 package io.cairn.server.join;
 
+import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.join.Rounds.Pending;
 import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.Login;
@@ -8,18 +9,21 @@ import io.cairn.server.tool.ToolException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
  * One round of bringing cluster nodes into their places in a {@link Layout}. No rule can discard data:
  *
  * <ul>
- *   <li>Slots are assigned only while all nodes answer, none has keys, and none knows a node outside the layout.
+ *   <li>Slots are assigned only while all nodes answer, and none knows a node outside the layout. A node with keys keeps
+ *       their slots; see {@link Founding}.
  *   <li>Two nodes meet only if one is new or they have a node in common, so clusters are never merged.
  *   <li>A node with slots, or a replica of one, keeps its role. Failovers are left to the cluster.
  *   <li>A node is forgotten only if it has no slots and another node has taken its place.
@@ -61,38 +65,64 @@ final class ClusterJoin {
         return survey.answers().stream().anyMatch(listed -> listed.id().equals(node.id()));
     }
 
-    /** Whether the nodes are new, or in the state that an interrupted {@link #create} leaves. */
+    /** Whether the nodes are new or restored, or in the state that an interrupted {@link #create} leaves. */
     boolean canCreate() {
+        List<NodeView> all = survey.answers();
+        boolean hasKeys = all.stream().anyMatch(NodeView::hasKeys);
         return survey.isComplete()
-                && survey.answers().stream()
-                        .allMatch(node -> !node.hasKeys()
-                                && node.known().stream().allMatch(this::isListed)
-                                && (!node.hasSlots()
-                                        || node.myself().slots().equals(layout.initialSlots(node.address()))))
-                && survey.answers().stream().noneMatch(NodeView::isEstablished);
+                && all.stream().noneMatch(NodeView::isEstablished)
+                && all.stream().allMatch(node -> node.known().stream().allMatch(this::isListed))
+                && all.stream()
+                        .allMatch(node -> hasKeys
+                                ? node.myself().isPrimary()
+                                : !node.hasSlots()
+                                        || node.myself().slots().equals(layout.initialSlots(node.address())));
     }
 
-    /** Gives the first node of each shard its slots, and introduces these nodes. The others then {@link #join}. */
-    void create() throws IOException {
-        NodeView first = survey.of(layout.first());
-        for (int i = 0; i < layout.shards().size(); i++) {
-            NodeView primary = survey.of(layout.shards().get(i).get(0));
-            if (primary.info().number("cluster_known_nodes") == 1
+    /** Returns what {@link #create} would do, or fails if the restored nodes do not form a cluster. */
+    Map<NodeView, BitSet> plan(EmptyShards empty) throws IOException {
+        return new Founding(layout, survey.all()).plan(empty.in(layout));
+    }
+
+    /** Gives one node of each shard its slots, and introduces these nodes. The others then {@link #join}. */
+    void create(EmptyShards empty) throws IOException {
+        Map<NodeView, BitSet> plan = plan(empty);
+        List<NodeView> primaries = List.copyOf(plan.keySet());
+        for (int i = 0; i < primaries.size(); i++) {
+            NodeView primary = primaries.get(i);
+            // A restored node keeps epoch 0, which tells it from a complete cluster if this run is interrupted.
+            if (!primary.hasKeys()
+                    && primary.info().number("cluster_known_nodes") == 1
                     && primary.info().number("cluster_my_epoch") == 0) {
                 change(primary, "SET-CONFIG-EPOCH", Integer.toString(i + 1));
             }
-            if (!primary.hasSlots()) {
-                BitSet slots = layout.initialSlots(primary.address());
-                String from = Integer.toString(slots.nextSetBit(0));
-                String to = Integer.toString(slots.length() - 1);
-                change(primary, "ADDSLOTSRANGE", from, to);
-                changes.accept("assigned slots " + from + "-" + to + " to " + primary.address());
-            }
-            if (!primary.knows(first)) {
-                meet(primary, first);
+            addSlots(primary, Objects.requireNonNull(plan.get(primary)));
+            if (!primary.knows(primaries.get(0))) {
+                meet(primary, primaries.get(0));
             }
         }
         throw new Pending("the primaries to meet; they must reach each other's cluster bus port");
+    }
+
+    private void addSlots(NodeView primary, BitSet slots) throws IOException {
+        if (slots.isEmpty()) {
+            return;
+        }
+        List<String> command = new ArrayList<>(List.of("ADDSLOTSRANGE"));
+        for (int from = slots.nextSetBit(0); from >= 0; from = slots.nextSetBit(slots.nextClearBit(from))) {
+            command.addAll(List.of(Integer.toString(from), Integer.toString(slots.nextClearBit(from) - 1)));
+        }
+        change(primary, command.toArray(String[]::new));
+        changes.accept(
+                primary.hasSlots()
+                        ? "assigned " + slots.cardinality() + " slots without keys to " + primary.address()
+                        : "assigned slots " + SlotRanges.text(slots) + " to " + primary.address());
+    }
+
+    /** Fails if restored nodes claim the same slot, for the case that one of them has keys in all slots. */
+    void requireDisjointRestores() throws IOException {
+        Founding.requireDisjoint(
+                survey.all().stream().filter(NodeView::isRestored).toList());
     }
 
     /** Moves all nodes towards their places, and returns if all of them are there. */
@@ -144,16 +174,19 @@ final class ClusterJoin {
                 .orElse(null);
         if (cluster == null) {
             survey.all();
-            throw new Pending("a cluster that covers all slots; it is created only if no node has keys");
+            throw new Pending("a cluster that covers all slots; it is created only from new or restored nodes");
         }
-        if (!node.isNew() && !areRelated(node, cluster)) {
+        if (cluster.isRestored()) {
+            requireDisjointRestores();
+        }
+        if (!node.isNew() && !node.isRelatedTo(cluster)) {
             throw new ToolException(
                     node.address() + " holds data or belongs to another cluster than " + cluster.address(),
                     "check the addresses, or start it with an empty directory");
         }
         NodeView stranger = null;
         for (NodeView other : survey.answers()) {
-            if (other.equals(node) || wasRemoved(other) || !areRelated(other, cluster)) {
+            if (other.equals(node) || wasRemoved(other) || !other.isRelatedTo(cluster)) {
                 continue;
             }
             ClusterNode entry = node.find(other.id());
@@ -181,10 +214,6 @@ final class ClusterJoin {
                 && node.isEstablished()
                 && owners.stream().anyMatch(node::knows)
                 && owners.stream().noneMatch(owner -> owner.knows(node));
-    }
-
-    private static boolean areRelated(NodeView one, NodeView other) {
-        return one.known().stream().anyMatch(node -> other.find(node.id()) != null);
     }
 
     private void meet(NodeView node, NodeView other) throws IOException {

@@ -25,13 +25,16 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "create",
         description = {
-            "Creates a cluster of one or more shards from running, empty servers.",
+            "Creates a cluster of one or more shards from running servers that are empty or restored.",
             "It waits for servers that are still starting, and returns when the cluster accepts writes."
         },
         footer = {
             "",
             "The servers need cluster-enabled yes, and min-replicas-to-ack for a failover that loses no write. A server"
-                    + " that holds data or belongs to another cluster is refused before anything is changed.",
+                    + " that belongs to another cluster is refused before anything is changed.",
+            "",
+            "One node of each shard may be restored from a backup, and becomes its primary. Then every shard needs a"
+                    + " restored node or --empty-shard, and the slots of their keys must not overlap.",
             "",
             "It is safe to repeat: the command completes an interrupted run, and leaves a complete cluster as it is.",
             "",
@@ -55,6 +58,9 @@ public final class CreateCommand implements Callable<Integer> {
     private LayoutOptions nodes = new LayoutOptions();
 
     @Mixin
+    private EmptyShards empty = new EmptyShards();
+
+    @Mixin
     private Rounds rounds = new Rounds();
 
     @Mixin
@@ -76,7 +82,7 @@ public final class CreateCommand implements Callable<Integer> {
         rounds.repeat(console, () -> {
             ClusterJoin join = new ClusterJoin(layout, login, change -> {});
             if (join.canCreate()) {
-                join.create();
+                join.create(empty);
             }
             join.joinAll();
             List<NodeView> all = join.survey().all();
@@ -89,14 +95,15 @@ public final class CreateCommand implements Callable<Integer> {
         return ExitStatus.SUCCESS;
     }
 
-    /** Accepts new nodes, and a cluster of these nodes with the requested number of shards. */
-    private static void checkState(Layout layout, ClusterJoin join) throws IOException {
+    /** Accepts new and restored nodes, and a cluster of these nodes with the requested number of shards. */
+    private void checkState(Layout layout, ClusterJoin join) throws IOException {
         List<NodeView> all = join.survey().all();
         if (join.canCreate()) {
+            join.plan(empty);
             return;
         }
-        NodeView first = all.get(0);
-        boolean exists = first.isEstablished() && all.stream().allMatch(first::knows);
+        join.requireDisjointRestores();
+        boolean exists = all.stream().anyMatch(node -> isClusterOf(node, all));
         for (NodeView node : all) {
             for (ClusterNode other : node.known()) {
                 if (!join.isListed(other)) {
@@ -123,6 +130,13 @@ public final class CreateCommand implements Callable<Integer> {
                         "check the addresses and --shards, or run CLUSTER RESET on it");
             }
         }
+    }
+
+    /** Whether a node covers all slots, and the others have joined it or are new. A cluster of one node is not extended. */
+    private static boolean isClusterOf(NodeView node, List<NodeView> all) {
+        boolean takesNewNodes = node.known().size() > 1 || node.isRestored();
+        return node.isEstablished()
+                && all.stream().allMatch(other -> other.isRelatedTo(node) || takesNewNodes && other.isNew());
     }
 
     private void checkSettings(Layout layout) throws IOException {

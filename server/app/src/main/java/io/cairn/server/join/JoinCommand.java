@@ -7,7 +7,9 @@ import io.cairn.server.tool.Login;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,6 +35,9 @@ import picocli.CommandLine.Spec;
             "It creates the cluster or the group if all nodes are new, reconnects a node whose IP address has changed,"
                     + " and adds a node with an empty directory as a replica. It is safe to repeat, and leaves"
                     + " failovers to the cluster or the Sentinels.",
+            "",
+            "One node of each new shard may be restored from a backup, and becomes its primary. Then every shard needs"
+                    + " a restored node or --empty-shard, and the slots of their keys must not overlap.",
             "",
             "Under Sentinel, start every node with min-replicas-to-ack and with replicaof 127.0.0.1 0, so that it has"
                     + " no role of its own. The Sentinels must accept the same login and certificate as the nodes.",
@@ -81,6 +86,9 @@ public final class JoinCommand implements Callable<Integer> {
     private boolean watches;
 
     @Mixin
+    private EmptyShards empty = new EmptyShards();
+
+    @Mixin
     private Rounds rounds = new Rounds();
 
     @Mixin
@@ -89,6 +97,7 @@ public final class JoinCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
+    private final Set<Address> authenticated = new HashSet<>();
     private boolean hasJoined;
 
     /** Creates the command. */
@@ -129,13 +138,17 @@ public final class JoinCommand implements Callable<Integer> {
                 throw new ToolException(layoutFile + " has several shards", "put the nodes of a group on one line");
             }
             SentinelJoin.Group group = new SentinelJoin.Group(name, layout.nodes(), sentinels, downAfterMillis);
-            new SentinelJoin(group, login, console::say).join(self);
+            new SentinelJoin(group, login, authenticated, console::say).join(self);
         } else if (!hadJoined
                 || !NodeView.of(self, login).isSettled(layout.nodes().size())) {
             // Otherwise all nodes would keep querying each other.
             ClusterJoin join = new ClusterJoin(layout, login, console::say);
-            if (self.equals(layout.first()) && join.canCreate()) {
-                join.create();
+            if (join.canCreate()) {
+                if (self.equals(layout.first())) {
+                    join.create(empty);
+                } else {
+                    join.plan(empty); // Every node reports why the cluster is not created.
+                }
             }
             join.join(join.survey().of(self));
         }

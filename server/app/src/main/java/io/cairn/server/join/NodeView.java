@@ -66,6 +66,21 @@ record NodeView(Address address, ClusterNode myself, List<ClusterNode> known, In
         return known.size() == 1 && !hasSlots() && !hasKeys();
     }
 
+    /** Whether the node's WAL continues earlier data, as after a restore, even of a backup without keys. */
+    boolean hasHistory() {
+        return info.number("repl_backlog_first_byte_offset") > 1;
+    }
+
+    /** Whether the node has keys but has never been part of a cluster, as after a restore. */
+    boolean isRestored() {
+        return hasKeys() && known.size() == 1 && info.number("cluster_my_epoch") == 0;
+    }
+
+    /** Whether the two nodes know a node in common, which may be one of them. */
+    boolean isRelatedTo(NodeView other) {
+        return known.stream().anyMatch(node -> other.find(node.id()) != null);
+    }
+
     /** Whether the node knows an owner for every slot, which shows that its cluster has been created. */
     boolean isEstablished() {
         return known.stream().mapToInt(node -> node.slots().cardinality()).sum() == SlotRanges.SLOTS;

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -61,6 +62,7 @@ final class SentinelJoin {
 
     private final Group group;
     private final Login login;
+    private final Set<Address> authenticated;
     private final Consumer<String> changes;
     private final Survey<Node> nodes;
     private final Survey<Sentinel> sentinels;
@@ -68,9 +70,12 @@ final class SentinelJoin {
     /**
      * Surveys the nodes and then the Sentinels, which therefore know of any promotion that the nodes have reported.
      *
+     * @param authenticated the Sentinels that this process has given its password. It does so once, because another
+     *     process may have given them one that is being replaced
      * @param changes receives a description of each change
      */
-    SentinelJoin(Group group, Login login, Consumer<String> changes) throws IOException {
+    SentinelJoin(Group group, Login login, Set<Address> authenticated, Consumer<String> changes) throws IOException {
+        this.authenticated = authenticated;
         this.group = group;
         this.login = login;
         this.changes = changes;
@@ -171,7 +176,8 @@ final class SentinelJoin {
                 "quorum", quorum,
                 "down-after-milliseconds", Integer.toString(group.downAfterMillis()),
                 "failover-timeout", Long.toString(Math.max(MIN_FAILOVER_TIMEOUT_MILLIS, 3L * group.downAfterMillis())));
-        if (!sentinel.fields().values().entrySet().containsAll(settings.entrySet())) {
+        if (!authenticated.contains(sentinel.address())
+                || !sentinel.fields().values().entrySet().containsAll(settings.entrySet())) {
             List<String> arguments = new ArrayList<>();
             List<String> credentials = login.credentials();
             if (credentials.size() == 2) {
@@ -182,6 +188,7 @@ final class SentinelJoin {
             }
             settings.forEach((name, value) -> arguments.addAll(List.of(name, value)));
             change(sentinel, "SET", arguments.toArray(String[]::new));
+            authenticated.add(sentinel.address());
         }
     }
 

@@ -47,6 +47,24 @@ class JoinIT {
     }
 
     @Test
+    void checksThatNoMemberIsLeftOut() throws IOException {
+        List<String> all = nodes.start(3, "--min-replicas-to-ack", "1");
+        cluster("create", all).exited(0);
+        CommandRun.of("check-members", all.get(0), all.get(1), all.get(2)).exited(0);
+        String absent = "127.0.0.1:" + FreePort.find();
+        for (String listed : all.subList(0, 2)) {
+            String out =
+                    CommandRun.of("check-members", absent, listed).exited(3).out();
+            assertTrue(out.contains("has 3 members, but only 2 nodes are listed"), out);
+        }
+        CommandRun.of("check-members", absent).exited(0).assertOneLine("not checked");
+
+        call(all.get(2), "CONFIG", "SET", "replica-priority", 0);
+        awaitText("quorum_members:2", () -> call(all.get(0), "INFO", "replication"));
+        CommandRun.of("check-members", all.get(0), all.get(1)).exited(0);
+    }
+
+    @Test
     void neverMergesClusters() throws IOException {
         List<String> all = nodes.start(2);
         for (String node : all) {

@@ -36,6 +36,7 @@ public final class BackupTool {
                 .addSubcommand(new PruneCommand(console))
                 .addSubcommand(new ShowCommand(console, Clock.SYSTEM))
                 .addSubcommand(new RestoreCommand(console, Clock.SYSTEM))
+                .addSubcommand(new SeedCommand(console, Clock.SYSTEM))
                 .addSubcommand(new ExportCommand(console))
                 .addSubcommand(new FollowCommand());
     }

@@ -1,0 +1,96 @@
+package io.cairn.server.backup.tool;
+
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.server.backup.Expiring;
+import io.cairn.server.backup.Manifest;
+import io.cairn.server.backup.Moments;
+import io.cairn.server.backup.Restorer;
+import io.cairn.server.backup.Target;
+import io.cairn.server.config.EngineSettings;
+import io.cairn.server.execution.Worker;
+import io.cairn.server.tool.Console;
+import io.cairn.wal.Threads;
+import io.cairn.wal.time.Clock;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Locale;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * The parameters and options of a restore, and its execution.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+final class Restoration {
+    @Mixin
+    private ArchiveParameter archive = new ArchiveParameter();
+
+    @Parameters(
+            index = "1",
+            paramLabel = "DIR",
+            description = "The data directory to create; it must be empty or not exist")
+    private Path directory = Path.of("");
+
+    @Mixin
+    private TargetOptions target = new TargetOptions();
+
+    @Option(
+            names = "--expired",
+            paramLabel = "POLICY",
+            defaultValue = "AS_IT_WAS",
+            description =
+                    "How to treat keys that have expired since the target: as_it_was (the server deletes them), shifted (all TTLs resume"
+                            + " from now) or kept (they become persistent)")
+    private Expiring expiring = Expiring.AS_IT_WAS;
+
+    @Mixin
+    private DataOptions data = new DataOptions();
+
+    Path directory() {
+        return directory;
+    }
+
+    /** Restores, and prints the result. */
+    void run(Console console, Clock clock, boolean printsJson) throws IOException {
+        Target wanted = target.target(console, clock);
+        Restorer.Result result;
+        try (ProgressDisplay progress = new ProgressDisplay(console)) {
+            Restorer restorer = new Restorer(archive.open(), clock, progress);
+            result = Threads.call(
+                    "restore", Worker.STACK_BYTES, () -> restorer.restore(wanted, this::options, expiring));
+        }
+        if (printsJson) {
+            console.json(new Report(
+                    result.keys(), Instant.ofEpochMilli(result.momentMillis()), result.offset(), result.expired()));
+        } else {
+            console.line(
+                    "%,d keys of %s in %s, offset %d",
+                    result.keys(), Moments.text(result.momentMillis()), directory, result.offset());
+        }
+        if (result.expired() > 0) {
+            console.say(
+                    String.format(Locale.ROOT, "%,d of the keys and fields have expired since then: ", result.expired())
+                            + switch (expiring) {
+                                case AS_IT_WAS ->
+                                    "a server deletes them when it starts; --expired shifted or --expired kept keeps them";
+                                case SHIFTED -> "all TTLs resume from now";
+                                case KEPT -> "they are now persistent";
+                            });
+        }
+    }
+
+    private record Report(long keys, Instant time, long offset, long expired) {}
+
+    private EngineOptions options(Manifest base) {
+        return new EngineSettings(data.of(
+                        directory,
+                        "--databases",
+                        Integer.toString(base.databases()),
+                        "--cluster-enabled",
+                        base.slots() ? "yes" : "no"))
+                .options();
+    }
+}

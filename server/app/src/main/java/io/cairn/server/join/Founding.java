@@ -1,0 +1,136 @@
+package io.cairn.server.join;
+
+import io.cairn.engine.entry.SlotRanges;
+import io.cairn.server.tool.ToolException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * Chooses the primaries of a new cluster and their slots. A node that was restored from a backup has claimed the slots
+ * in which it has keys. It keeps them, and becomes the primary of its shard.
+ *
+ * <p>A backup does not record the empty slots of its shard, so a slot without keys may also be one whose backup is
+ * missing. Such slots are therefore assigned only if every shard has a backup or is declared empty.
+ *
+ * <p>The plan stays the same when a part of it has been applied, so that runs can be interrupted or concurrent.
+ */
+final class Founding {
+    private final Layout layout;
+    private final List<NodeView> nodes;
+
+    /** @param nodes all nodes of the layout */
+    Founding(Layout layout, List<NodeView> nodes) {
+        this.layout = layout;
+        this.nodes = nodes;
+    }
+
+    /**
+     * Returns the primary of each shard in the order of the layout, with the slots that it has yet to take.
+     *
+     * @param empty nodes whose shards need no backup
+     */
+    Map<NodeView, BitSet> plan(Collection<Address> empty) throws ToolException {
+        List<NodeView> primaries = new ArrayList<>();
+        for (List<Address> shard : layout.shards()) {
+            primaries.add(primaryOf(shard, empty));
+        }
+        requireDisjoint(primaries);
+        Map<NodeView, BitSet> plan = new LinkedHashMap<>();
+        List<BitSet> added = distribute(
+                layout,
+                primaries.stream().map(node -> node.myself().slots()).toList(),
+                primaries.stream().map(NodeView::hasKeys).toList());
+        for (int i = 0; i < primaries.size(); i++) {
+            NodeView primary = primaries.get(i);
+            if (!primary.hasSlots() && added.get(i).isEmpty()) {
+                throw new ToolException(
+                        "the restored keys leave no slots for the shard of " + primary.address(),
+                        "leave that shard out, and add it afterwards with cairn cluster resize");
+            }
+            plan.put(primary, added.get(i));
+        }
+        return plan;
+    }
+
+    private NodeView primaryOf(List<Address> shard, Collection<Address> empty) throws ToolException {
+        List<NodeView> members = select(nodes, node -> shard.contains(node.address()));
+        if (nodes.stream().noneMatch(NodeView::hasKeys)) {
+            return members.get(0);
+        }
+        List<NodeView> owners = select(members, node -> node.hasKeys() || node.hasSlots());
+        if (owners.size() > 1) {
+            throw new ToolException(
+                    owners.get(0).address() + " and " + owners.get(1).address()
+                            + " both hold data or slots, but are in one shard",
+                    "restore one node per shard, and start the others with empty directories");
+        }
+        NodeView primary = owners.isEmpty()
+                ? members.stream().filter(NodeView::hasHistory).findFirst().orElse(members.get(0))
+                : owners.get(0);
+        if (!primary.hasKeys() && !primary.hasHistory() && shard.stream().noneMatch(empty::contains)) {
+            throw new ToolException(
+                    "other shards hold data, but no backup was restored in the shard of " + primary.address(),
+                    "restore it, or start the shard without data with --empty-shard " + primary.address());
+        }
+        return primary;
+    }
+
+    private static List<NodeView> select(List<NodeView> nodes, Predicate<NodeView> condition) {
+        return nodes.stream().filter(condition).toList();
+    }
+
+    /** Fails if two nodes claim a slot. One of them would delete its keys in that slot when they meet. */
+    static void requireDisjoint(List<NodeView> nodes) throws ToolException {
+        for (int i = 0; i < nodes.size(); i++) {
+            for (NodeView other : nodes.subList(0, i)) {
+                BitSet common = (BitSet) other.myself().slots().clone();
+                common.and(nodes.get(i).myself().slots());
+                if (!common.isEmpty()) {
+                    throw new ToolException(
+                            "the slots of " + other.address() + " and "
+                                    + nodes.get(i).address() + " overlap (count: " + common.cardinality() + ", first: "
+                                    + common.nextSetBit(0) + ")",
+                            "restore a different shard into each, and all to one time at which no slot was migrating");
+                }
+            }
+        }
+    }
+
+    /**
+     * Divides the slots that no shard owns. Each shard gets its range of the layout if all owned slots are in those
+     * ranges. Otherwise that would cut the ranges into many pieces, so only the shards without keys do, and the other
+     * slots go to the shard that owns the preceding one.
+     */
+    static List<BitSet> distribute(Layout layout, List<BitSet> owned, List<Boolean> hasKeys) {
+        int[] ranges = new int[SlotRanges.SLOTS];
+        int[] owners = IntStream.range(0, SlotRanges.SLOTS).map(slot -> -1).toArray();
+        List<BitSet> added = new ArrayList<>();
+        for (int i = 0; i < owned.size(); i++) {
+            int shard = i;
+            layout.initialSlots(layout.shards().get(i).get(0)).stream().forEach(slot -> ranges[slot] = shard);
+            owned.get(i).stream().forEach(slot -> owners[slot] = shard);
+            added.add(new BitSet());
+        }
+        boolean fits =
+                IntStream.range(0, SlotRanges.SLOTS).allMatch(slot -> owners[slot] < 0 || owners[slot] == ranges[slot]);
+        int preceding = IntStream.of(owners)
+                .filter(shard -> shard >= 0 && hasKeys.get(shard))
+                .findFirst()
+                .orElse(0);
+        for (int slot = 0; slot < SlotRanges.SLOTS; slot++) {
+            if (owners[slot] < 0) {
+                added.get(fits || !hasKeys.get(ranges[slot]) ? ranges[slot] : preceding)
+                        .set(slot);
+            } else if (hasKeys.get(owners[slot])) {
+                preceding = owners[slot];
+            }
+        }
+        return added;
+    }
+}

@@ -1,0 +1,103 @@
+package io.cairn.server.join;
+
+import io.cairn.server.tool.Console;
+import io.cairn.server.tool.InfoFields;
+import io.cairn.server.tool.Login;
+import io.cairn.server.tool.ToolException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/**
+ * The options that name the peers of a node, and the decision whether that node may start from a backup.
+ *
+ * <p>Only the first node of a shard may, and only while no other node of the shard has data and no node is in a group
+ * or a cluster. The first nodes of other shards may be restoring or restored. All other nodes must answer, because an
+ * absent one may have newer data than the backup.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+public final class Peers {
+    @Option(
+            names = "--layout",
+            paramLabel = "FILE",
+            description = "The addresses of all nodes, as for cairn join. Without it, the node has no peers")
+    private @Nullable Path layoutFile;
+
+    @Option(
+            names = "--node",
+            paramLabel = "HOST:PORT",
+            converter = Address.Converter.class,
+            description = "The node that will use DIR, as the layout names it")
+    private @Nullable Address self;
+
+    @Mixin
+    private Rounds rounds = new Rounds();
+
+    @Mixin
+    private Login login = new Login();
+
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec spec = CommandSpec.create();
+
+    private @Nullable String objection;
+
+    /** Creates the options. */
+    public Peers() {}
+
+    /** Waits for the peers, and returns why this node must not start from a backup, or null if it may. */
+    public @Nullable String objection(Console console) throws IOException, InterruptedException {
+        Path file = layoutFile;
+        Address node = self;
+        if (file == null && node == null) {
+            return null;
+        }
+        if (file == null || node == null) {
+            throw new ParameterException(spec.commandLine(), "--layout and --node need each other");
+        }
+        login.timeout(Rounds.REPLY_MILLIS);
+        rounds.repeat(console, () -> objection = survey(file, node));
+        return objection;
+    }
+
+    private @Nullable String survey(Path file, Address node) throws IOException {
+        Layout layout = Layout.read(file);
+        if (!layout.nodes().contains(node)) {
+            throw new ToolException(file + " does not list " + node, "check the address");
+        }
+        List<Address> shard = layout.shardOf(node);
+        if (!shard.get(0).equals(node)) {
+            return "this node is not the first one of its shard";
+        }
+        List<Address> peers =
+                layout.nodes().stream().filter(peer -> !peer.equals(node)).toList();
+        Survey<InfoFields> survey = new Survey<>(peers, this::ask);
+        for (Address peer : peers.stream().filter(survey::hasAnswered).toList()) {
+            InfoFields info = survey.of(peer);
+            if (info.number("repl_epoch") > 0 || info.number("cluster_known_nodes") > 1) {
+                return peer + " belongs to a group or a cluster";
+            }
+            if (shard.contains(peer) && info.number("master_repl_offset") > 0) {
+                return peer + " holds data";
+            }
+        }
+        survey.of(peers.stream()
+                .filter(peer -> !layout.shardOf(peer).get(0).equals(peer))
+                .toList());
+        return null;
+    }
+
+    private InfoFields ask(Address peer) throws IOException {
+        InfoFields info = InfoFields.parse(peer.call(login, "INFO", "replication", "persistence", "cluster"));
+        if (info.number("loading") == 1) {
+            throw new Rounds.Pending(peer + " to load its data");
+        }
+        return info.number("cluster_enabled") == 1 ? NodeView.of(peer, login).info() : info;
+    }
+}
