@@ -27,6 +27,8 @@ auth:
   enabled: true
   # An existing Secret with the key "password", for clients, replication and Sentinel. Required if auth is enabled.
   secretName: ""
+  # Another such Secret, whose password is accepted too while you replace the password.
+  secondSecretName: ""
 
 tls:
   # An existing Secret with tls.crt, tls.key and ca.crt. If it is set, all ports except the metrics port use TLS.
@@ -41,7 +43,22 @@ backup:
   # An existing Secret with environment variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and so on.
   secretName: ""
 
-# The volume claim of each node. It cannot be changed by an upgrade, and is never deleted by the chart.
+# Starts a new release from backups. Nothing is restored once a node of the shard has data or any node is in a group.
+restore:
+  # One entry per shard: the URL of one pod's archive, such as s3://BUCKET/PREFIX/cairn-shard0-0, or "none".
+  archives: []
+  # The time to restore, such as "2026-12-19 14:03:22 UTC". Empty for the end of each archive.
+  until: ""
+  # Like backup.secretName, which is the default.
+  secretName: ""
+
+# These apply to the server and to the restore, for example to trust the CA of a bucket.
+javaOptions: ""
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# The volume claim of each node. An upgrade alone cannot change it, and the chart never deletes it.
 persistence:
   size: 10Gi
   # Empty for the default class.

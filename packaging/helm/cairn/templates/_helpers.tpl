@@ -126,13 +126,17 @@ volumes:
   {{- end }}
 {{- end }}
 
-{{/* What all containers have in common, ending with their mounts. Arguments: the root context, an image and resources. */}}
+{{/*
+What all containers have in common, ending with their mounts. Arguments: the root context, an image, resources, and
+optionally a dictionary with javaOptions, env and volumeMounts to add.
+*/}}
 {{- define "cairn.container" -}}
 {{- $values := (first .).Values }}
+{{- $more := index (append . dict) 3 }}
 {{- $image := index . 1 -}}
 image: "{{ $image.repository }}:{{ required "image.tag is required: the version of the image that you have built" $image.tag }}"
 imagePullPolicy: {{ $image.pullPolicy }}
-resources: {{ toJson (last .) }}
+resources: {{ toJson (index . 2) }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
   allowPrivilegeEscalation: false
@@ -144,13 +148,21 @@ env:
   - name: POD_IP
     valueFrom: {fieldRef: {fieldPath: status.podIP}}
   - name: CAIRN_JAVA_OPTS
-    value: -Djava.security.properties=/etc/cairn/java.security
+    value: {{ printf "-Djava.security.properties=/etc/cairn/java.security %s" (get $more "javaOptions" | default "") | trim | quote }}
   {{- if $values.auth.enabled }}
   - name: REDISCLI_AUTH
     valueFrom:
       secretKeyRef:
         name: {{ required "auth.secretName is required, unless auth.enabled is false" $values.auth.secretName | quote }}
         key: password
+  {{- with $values.auth.secondSecretName }}
+  - name: SECOND_PASSWORD
+    valueFrom:
+      secretKeyRef: {name: {{ quote . }}, key: password}
+  {{- end }}
+  {{- end }}
+  {{- range $more.env }}
+  - {{ toJson . }}
   {{- end }}
 volumeMounts:
   - {name: tmp, mountPath: /tmp}
@@ -158,6 +170,35 @@ volumeMounts:
   {{- if $values.tls.secretName }}
   - {name: tls, mountPath: /etc/tls, readOnly: true}
   {{- end }}
+  {{- range $more.volumeMounts }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end }}
+
+{{/* What the containers that open the data directory have in common. Arguments: the root context and a Secret's name. */}}
+{{- define "cairn.dataContainer" -}}
+{{- $values := (first .).Values }}
+{{- $more := dict "javaOptions" $values.javaOptions "env" $values.extraEnv "volumeMounts" $values.extraVolumeMounts -}}
+{{ include "cairn.container" (list (first .) $values.image $values.resources $more) }}
+  - {name: data, mountPath: /data}
+{{- with last . }}
+envFrom:
+  - secretRef: {name: {{ quote . }}}
+{{- end }}
+{{- end }}
+
+{{/* The options of a server or a Sentinel that set its passwords. */}}
+{{- define "cairn.passwords" -}}
+- --requirepass
+- $(REDISCLI_AUTH)
+{{- if .Values.auth.secondSecretName }}
+{{ toYaml (list "--user" "default" "on" ">$(REDISCLI_AUTH)" ">$(SECOND_PASSWORD)" "allkeys" "allchannels" "allcommands") }}
+{{- end }}
+{{- end }}
+
+{{/* The archive of each shard, or "none", separated by spaces. It is empty if nothing is to be restored. */}}
+{{- define "cairn.archives" -}}
+{{ with .Values.restore }}{{ join " " .archives }}{{ end }}
 {{- end }}
 
 {{/* Spreads the pods of one StatefulSet. Arguments: the root context and their labels. */}}

@@ -9,6 +9,16 @@
 {{- if le (int .Values.nodesPerShard) (mul 2 .Values.minReplicasToAck) }}
 {{- fail "nodesPerShard must be at least 2 * minReplicasToAck + 1" }}
 {{- end }}
+{{- $archives := include "cairn.archives" . | splitList " " | compact }}
+{{- /* The value may stay when the number of shards changes later. */}}
+{{- if and .Release.IsInstall $archives (ne (len $archives) (int .Values.shards)) }}
+{{- fail (printf "restore.archives needs one entry for each of the %d shards: an archive, or none for a shard that starts without data" (int .Values.shards)) }}
+{{- end }}
+{{- range .Values.extraEnv }}
+{{- if has .name (list "CAIRN_JAVA_OPTS" "REDISCLI_AUTH" "SECOND_PASSWORD" "POD_NAME" "POD_IP") }}
+{{- fail (printf "extraEnv cannot set %s, which the chart sets: use javaOptions for JVM options, and auth for passwords" .name) }}
+{{- end }}
+{{- end }}
 {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}
 {{- if ne .data.mode $.Values.mode }}
 {{- fail (printf "mode cannot be changed from %s: install another release and migrate the data" .data.mode) }}

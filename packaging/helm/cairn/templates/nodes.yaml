@@ -1,7 +1,9 @@
 {{- $name := include "cairn.name" . }}
 {{- $host := printf "$(POD_NAME).%s" (include "cairn.domain" (list . "node")) }}
 {{- $isReplicated := ne .Values.mode "standalone" }}
-{{- range $shard := splitList " " (include "cairn.shards" .) }}
+{{- $shards := splitList " " (include "cairn.shards" .) }}
+{{- $archives := include "cairn.archives" . | splitList " " | compact }}
+{{- range $index, $shard := $shards }}
 {{- $labels := set (include "cairn.selector" (list $ "node") | fromYaml) "cairn/shard" $shard }}
 {{- with $ }}
 ---
@@ -28,26 +30,44 @@ spec:
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "cairn.pod" (list . $name) | nindent 6 }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
       {{- include "cairn.antiAffinity" (list . $labels) | nindent 6 }}
       {{- with .Values.serviceAccountName }}
       serviceAccountName: {{ quote . }}
       {{- end }}
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+      {{- if and (lt $index (len $archives)) (ne (index $archives $index) "none") }}
+      initContainers:
+        - name: restore
+          {{- include "cairn.dataContainer" (list . (.Values.restore.secretName | default .Values.backup.secretName)) | nindent 10 }}
+          command:
+            - cairn
+            - backup
+            - seed
+            - {{ index $archives $index | quote }}
+            - /data/cairn
+            - --config=/etc/cairn/cairn.conf
+            {{- with .Values.restore.until }}
+            - {{ printf "--until=%s" . | quote }}
+            {{- end }}
+            {{- if $isReplicated }}
+            - --layout=/etc/cairn/layout
+            - --node={{ $host }}:{{ .Values.ports.client }}
+            - --timeout=0
+            {{- include "cairn.tlsOptions" . | nindent 12 }}
+            {{- end }}
+      {{- end }}
       containers:
         - name: server
-          {{- include "cairn.container" (list . .Values.image .Values.resources) | nindent 10 }}
-            - {name: data, mountPath: /data}
-          {{- with .Values.backup.secretName }}
-          envFrom:
-            - secretRef: {name: {{ quote . }}}
-          {{- end }}
+          {{- include "cairn.dataContainer" (list . .Values.backup.secretName) | nindent 10 }}
           command:
             - cairn
             - server
             - /etc/cairn/cairn.conf
             {{- if .Values.auth.enabled }}
-            - --requirepass
-            - $(REDISCLI_AUTH)
+            {{- include "cairn.passwords" . | nindent 12 }}
             - --masterauth
             - $(REDISCLI_AUTH)
             {{- end }}
@@ -96,6 +116,11 @@ spec:
             - --down-after={{ int .Values.failureTimeoutMillis }}
             {{- range $i := until (int .Values.sentinel.replicas) }}
             - --sentinel={{ $name }}-sentinel-{{ $i }}.{{ include "cairn.domain" (list $ "sentinel") }}:{{ $.Values.ports.sentinel }}
+            {{- end }}
+            {{- end }}
+            {{- range $i, $archive := $archives }}
+            {{- if and (eq $archive "none") (lt $i (len $shards)) }}
+            - --empty-shard={{ index $shards $i }}-0.{{ include "cairn.domain" (list $ "node") }}:{{ $.Values.ports.client }}
             {{- end }}
             {{- end }}
             {{- include "cairn.tlsOptions" . | nindent 12 }}

@@ -65,8 +65,7 @@ spec:
             - /tmp/sentinel.conf
             - --sentinel
             {{- if .Values.auth.enabled }}
-            - --requirepass
-            - $(REDISCLI_AUTH)
+            {{- include "cairn.passwords" . | nindent 12 }}
             {{- end }}
           ports:
             - {name: client, containerPort: {{ .Values.ports.sentinel }}}

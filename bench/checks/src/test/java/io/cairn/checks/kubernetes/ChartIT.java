@@ -10,11 +10,15 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.gson.JsonObject;
 import io.cairn.server.tls.ClientTls;
 import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.peer.S3Server;
+import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.tls.TestAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -24,13 +28,18 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Installs the Helm chart into a real API server, and runs its pods as local processes; see {@link Release}. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ChartIT {
     private static final String PASSWORD = "two words, \"quoted\" and $HOME";
+
+    private static final String RESTORED_KEY = "b"; // in the lower half of the slots
 
     private static ApiServer api;
 
@@ -126,6 +135,163 @@ class ChartIT {
         }
     }
 
+    /** A second shard has no backup. */
+    @Test
+    void restoresANewReleaseButNoReplacedVolume() throws Exception {
+        int shards = Boolean.getBoolean("cairn.long") ? 2 : 1;
+        String[] settings = shards == 1 ? new String[0] : new String[] {"shards=2", "restore.archives[1]=none"};
+        try (S3Server s3 = new S3Server(Files.createDirectory(directory.resolve("s3")));
+                Release release = new Release(api, "restore", directory);
+                Writer writer = restore(release, s3, settings)) {
+            awaitCluster(release, writer, shards);
+            Pod first = release.pod("cairn-shard0-0");
+            assertEquals("value", Writer.text(writer.call(first, "GET", RESTORED_KEY)));
+            assertEquals("OK", writer.call(first, "SET", RESTORED_KEY, "newer"));
+
+            release.kill(first.name);
+            release.deleteVolume(first.name);
+            release.startAndStopPods();
+            Program init = release.pod(first.name).init();
+            assertTrue(init.toString().contains("belongs to a group or a cluster"), init::toString);
+            release.awaitReady();
+            writer.verify();
+            Pod replaced = release.pod(first.name);
+            writer.call(replaced, "READONLY");
+            Await.awaitText("newer", () -> Writer.text(writer.call(replaced, "GET", RESTORED_KEY)));
+        }
+    }
+
+    @Test
+    void refusesARollbackThatWouldRemoveAMember() throws Exception {
+        try (Release release = new Release(api, "rollback", directory)) {
+            Program helm = release.attempt("auth.secretName=auth"); // The pods of this revision need not run.
+            assertEquals(0, helm.awaitExit(), helm::toString);
+            try (Writer writer = installWithoutTls(release, "nodesPerShard=4")) {
+                refusesRollback(release, writer);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cluster", "sentinel", "standalone"})
+    @EnabledIfSystemProperty(named = "cairn.long", matches = "true", disabledReason = "it takes several minutes")
+    @Timeout(value = 30, unit = TimeUnit.MINUTES)
+    void restoredReleaseFollowsAllProcedures(String mode) throws Exception {
+        try (S3Server s3 = new S3Server(Files.createDirectory(directory.resolve("s3")));
+                Release release = new Release(api, "all-" + mode, directory);
+                Writer writer = restore(release, s3, "mode=" + mode)) {
+            if (!mode.equals("standalone")) {
+                loseTwoVolumes(release, writer, true);
+                loseTwoVolumes(release, writer, false);
+                rollBackToFewerNodes(release, writer);
+            }
+            release.createSecret("next", Map.of("password", "next " + PASSWORD));
+            release.apply("auth.secondSecretName=next");
+            writer.verify();
+            writer.password("next " + PASSWORD);
+            release.apply("auth.secretName=next", "auth.secondSecretName=auth");
+            writer.verify();
+            release.apply("auth.secondSecretName=");
+            writer.verify();
+            for (String pod : release.podNames()) {
+                String reply = Writer.text(writer.call(release.pod(pod), "AUTH", PASSWORD));
+                assertTrue(reply.contains("WRONGPASS"), reply);
+            }
+            if (!mode.equals("standalone")) {
+                deletePrimaryVolume(release, writer);
+            }
+            assertEquals("value", Writer.text(writer.call(writer.primary(), "GET", RESTORED_KEY)));
+        }
+    }
+
+    /** Installs the chart from a backup in a bucket. The key and a JVM option reach the pods through the extra values. */
+    private Writer restore(Release release, S3Server s3, String... settings) throws IOException {
+        try (RunningServer source = RunningServer.start();
+                RespClient client = new RespClient(source.port())) {
+            client.succeed("SET", RESTORED_KEY, "value");
+            CommandRun.of("backup", "take", s3.file("former"), "-p", source.port())
+                    .exited(0);
+        }
+        release.createSecret("auth", Map.of("password", PASSWORD));
+        release.createSecret("s3", Map.of("AWS_SECRET_ACCESS_KEY", S3Server.SECRET_KEY));
+        release.createSecret("jvm", Map.of("flags", "+PrintCommandLineFlags\n"));
+        List<String> all = new ArrayList<>(List.of(
+                "auth.secretName=auth",
+                "restore.archives[0]=" + s3.url("former"),
+                "restore.secretName=s3",
+                "extraEnv[0].name=AWS_ACCESS_KEY_ID",
+                "extraEnv[0].value=" + S3Server.ACCESS_KEY,
+                "extraVolumes[0].name=jvm",
+                "extraVolumes[0].secret.secretName=jvm",
+                "extraVolumeMounts[0].name=jvm",
+                "extraVolumeMounts[0].mountPath=/etc/jvm",
+                "javaOptions=-XX:Flags=/etc/jvm/flags"));
+        all.addAll(List.of(settings));
+        release.apply(all.toArray(String[]::new));
+        Pod first = release.pods("server").get(0);
+        for (Program container : List.of(first.init(), first.main())) {
+            assertTrue(Files.readString(container.log()).contains("+PrintCommandLineFlags"), container::toString);
+        }
+        return new Writer(release, SocketFactory.getDefault(), PASSWORD);
+    }
+
+    /** The replica fails first, so the survivor has every acknowledged write. */
+    private static void loseTwoVolumes(Release release, Writer writer, boolean keepsPrimary) throws IOException {
+        Pod primary = awaitThreeMembers(writer);
+        List<Pod> replicas = new ArrayList<>(release.pods("server"));
+        replicas.remove(primary);
+        Pod survivor = keepsPrimary ? primary : replicas.get(1);
+        for (Pod lost : List.of(replicas.get(0), keepsPrimary ? replicas.get(1) : primary)) {
+            writer.verify();
+            release.kill(lost.name);
+            release.deleteVolume(lost.name);
+        }
+        if (keepsPrimary || !release.pods("sentinel").isEmpty()) {
+            Await.awaitText("OK", () -> {
+                try {
+                    return Writer.text(writer.call(survivor, "QUORUM", "FORCE"));
+                } catch (IOException e) {
+                    return e.toString(); // Sentinel disconnects the clients of a node that it promotes.
+                }
+            });
+        } else {
+            assertEquals("OK", writer.call(survivor, "CLUSTER", "FAILOVER", "TAKEOVER"));
+        }
+        release.startAndStopPods();
+        release.awaitReady();
+        writer.verify();
+        awaitThreeMembers(writer);
+    }
+
+    /** The first revision has three nodes, and the present one four. */
+    private static void refusesRollback(Release release, Writer writer) throws IOException {
+        Await.awaitText("quorum_members:4", () -> Writer.text(writer.call(writer.primary(), "INFO", "replication")));
+        Program helm = release.rollBack(1);
+        assertNotEquals(0, helm.awaitExit(), helm::toString);
+        assertTrue(helm.toString().contains("cairn-check-members"), helm::toString);
+        for (JsonObject set : release.statefulSets()) {
+            assertEquals(text(set, "metadata.name").endsWith("sentinel") ? "3" : "4", text(set, "spec.replicas"));
+        }
+    }
+
+    private static void rollBackToFewerNodes(Release release, Writer writer) throws IOException {
+        release.apply("nodesPerShard=4");
+        refusesRollback(release, writer);
+        Pod surplus = release.pods("server").get(3);
+        boolean isCluster = release.pods("sentinel").isEmpty();
+        Object id = isCluster ? writer.call(surplus, "CLUSTER", "MYID") : "";
+        assertEquals("OK", writer.call(surplus, "CONFIG", "SET", "replica-priority", 0));
+        awaitThreeMembers(writer);
+        release.kill(surplus.name);
+        for (Pod pod : isCluster ? release.pods("server") : List.<Pod>of()) {
+            assertEquals("OK", writer.call(pod, "CLUSTER", "FORGET", id));
+        }
+        Program helm = release.rollBack(1);
+        assertEquals(0, helm.awaitExit(), helm::toString);
+        release.apply("nodesPerShard=3");
+        writer.verify();
+    }
+
     @Test
     void installsOptionalObjectsAndRefusesUnsafeValues() throws Exception {
         for (String kind : List.of("ServiceMonitor", "PrometheusRule")) {
@@ -142,6 +308,8 @@ class ChartIT {
             refuses(release, "'shard' not allowed", "shard=2");
             refuses(release, "/shards", "shards=0");
             refuses(release, "at least 2 * minReplicasToAck + 1", "auth.enabled=false", "minReplicasToAck=2");
+            refuses(release, "one entry for each", "auth.enabled=false", "shards=2", "restore.archives[0]=none");
+            refuses(release, "use javaOptions", "auth.enabled=false", "extraEnv[0].name=CAIRN_JAVA_OPTS");
 
             Program helm = release.attempt(
                     "auth.enabled=false",
@@ -196,6 +364,28 @@ class ChartIT {
                     "upgradeWhenNotReady=true",
                     "--no-hooks");
             assertEquals(0, helm.awaitExit(), helm::toString);
+
+            // A larger volume needs new StatefulSets.
+            String[] larger = {
+                "auth.enabled=false",
+                "shards=3",
+                "nodesPerShard=5",
+                "persistence.storageClass=fast",
+                "persistence.size=20Gi",
+                "upgradeWhenNotReady=true",
+                "--no-hooks"
+            };
+            refuses(release, "Forbidden", larger);
+            api.succeed("DELETE", release.path("/apis/apps/v1", "statefulsets"), "");
+            helm = release.attempt(larger);
+            assertEquals(0, helm.awaitExit(), helm::toString);
+            assertEquals(
+                    List.of("20Gi", "20Gi", "20Gi"),
+                    release.statefulSets().stream()
+                            .map(set ->
+                                    objects(set, "spec.volumeClaimTemplates").get(0))
+                            .map(claim -> text(claim, "spec.resources.requests.storage"))
+                            .toList());
         }
     }
 

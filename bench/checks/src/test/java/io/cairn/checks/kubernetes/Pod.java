@@ -42,6 +42,7 @@ final class Pod {
     private final Path logs;
     private final Map<String, Path> volumes = new HashMap<>();
     private final Map<JsonObject, Program> containers = new LinkedHashMap<>();
+    private Program init;
 
     Pod(String name, String address, JsonObject template, RootFileSystem root, Sources sources, Path logs) {
         this.name = name;
@@ -52,11 +53,33 @@ final class Pod {
         this.logs = logs;
     }
 
+    /** Starts the init container, or the others if there is none. */
     void start() throws IOException {
-        for (JsonObject container : objects(template, "spec.initContainers")) {
-            Program program = run(container, command(container, "command"), text(container, "name"));
-            assertEquals(0, program.awaitExit(), program::toString);
+        List<JsonObject> initContainers = objects(template, "spec.initContainers");
+        assertTrue(initContainers.size() <= 1);
+        for (JsonObject container : initContainers) {
+            init = run(container, command(container, "command"), text(container, "name"));
         }
+        if (init == null) {
+            startContainers();
+        }
+    }
+
+    /** Starts the containers if the init container, which may wait for other pods, has ended. Returns whether they run. */
+    boolean completeStart() throws IOException {
+        if (containers.isEmpty() && !init.isAlive()) {
+            assertEquals(0, init.awaitExit(), init::toString);
+            startContainers();
+        }
+        return !containers.isEmpty();
+    }
+
+    /** The init container, or null if there is none. */
+    Program init() {
+        return init;
+    }
+
+    private void startContainers() throws IOException {
         for (JsonObject container : objects(template, "spec.containers")) {
             containers.put(container, run(container, command(container, "command"), text(container, "name")));
         }
@@ -188,11 +211,14 @@ final class Pod {
     }
 
     void kill() {
+        if (init != null) {
+            init.kill();
+        }
         containers.values().forEach(Program::kill);
     }
 
     @Override
     public String toString() {
-        return name + " " + containers.values();
+        return name + " " + (containers.isEmpty() ? init : containers.values());
     }
 }

@@ -29,6 +29,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
  * the StatefulSets, Jobs, ConfigMaps and Secrets from the API server, and gives every new pod a new loopback address.
  */
 final class Release implements Pod.Sources, AutoCloseable {
+    private static final int PROBLEM_FOUND = 3;
     private static final int FS_GROUP = 6379;
 
     private final ApiServer api;
@@ -87,6 +88,15 @@ final class Release implements Pod.Sources, AutoCloseable {
         for (String setting : settings) {
             arguments.add(setting.startsWith("-") ? setting : "--set=" + setting);
         }
+        return helm(arguments);
+    }
+
+    /** Runs {@code helm rollback} and its hooks to their end. It does not replace any pod. */
+    Program rollBack(int revision) throws IOException {
+        return helm(List.of("rollback", "cairn", Integer.toString(revision), "--namespace=" + namespace));
+    }
+
+    private Program helm(List<String> arguments) throws IOException {
         Program helm = api.helm(arguments);
         List<String> finished = new ArrayList<>();
         Await.await(helm::toString, () -> {
@@ -115,7 +125,13 @@ final class Release implements Pod.Sources, AutoCloseable {
         try {
             pod.start();
             Await.await(() -> pod + "\n" + this, () -> !pod.main().isAlive() || !helm.isAlive());
-            if (helm.isAlive()) {
+            if (helm.isAlive() && pod.main().awaitExit() == PROBLEM_FOUND) {
+                api.succeed("PATCH", path("/apis/batch/v1", "jobs/" + name + "/status"), """
+                        {"status": {"startTime": "%s", "failed": 1, "conditions": [
+                            {"type": "FailureTarget", "status": "True"}, {"type": "Failed", "status": "True"}]}}
+                        """.formatted(
+                                text(job, "metadata.creationTimestamp")));
+            } else if (helm.isAlive()) {
                 assertEquals(0, pod.main().awaitExit(), pod::toString);
                 api.succeed("PATCH", path("/apis/batch/v1", "jobs/" + name + "/status"), """
                         {"status": {"startTime": "%1$s", "completionTime": "%1$s", "succeeded": 1, "conditions": [
@@ -171,6 +187,13 @@ final class Release implements Pod.Sources, AutoCloseable {
                 pod.start();
             }
         }
+        Await.await(() -> "the init containers to end\n" + this, () -> {
+            boolean areStarted = true;
+            for (Pod pod : pods.values()) {
+                areStarted &= pod.completeStart();
+            }
+            return areStarted;
+        });
     }
 
     /** The API server validates and admits the pod, but does not store it. */
@@ -224,6 +247,10 @@ final class Release implements Pod.Sources, AutoCloseable {
                                 "name")
                         .equals(container))
                 .toList();
+    }
+
+    Pod pod(String name) {
+        return pods.get(name);
     }
 
     List<String> podNames() {

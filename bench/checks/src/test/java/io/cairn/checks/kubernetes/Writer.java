@@ -20,7 +20,7 @@ final class Writer implements AutoCloseable {
 
     private final Release release;
     private final SocketFactory sockets;
-    private final String password;
+    private String password; // guarded by this
     private final Map<Pod, RespClient> connections = new HashMap<>(); // guarded by this
     private final AtomicInteger acknowledged = new AtomicInteger();
     private final Thread thread = new Thread(this::write, "writer");
@@ -45,6 +45,11 @@ final class Writer implements AutoCloseable {
             }
             LockSupport.parkNanos(PAUSE_NANOS);
         }
+    }
+
+    /** Uses another password for new connections. */
+    synchronized void password(String next) {
+        password = next;
     }
 
     /** Waits for further writes, and then requires that all acknowledged ones are present. */

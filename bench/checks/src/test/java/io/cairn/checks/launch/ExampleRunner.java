@@ -42,7 +42,7 @@ final class ExampleRunner implements AutoCloseable {
             "it needs root or a package, and packaging/test covers it",
             "^(bin/cairn-test|\\.ci/run|mvn|\\$\\(bin/cairn-peers)|bin/cairn-bench",
             "it runs the tests or the benchmarks",
-            "\\bhelm install ",
+            "\\bhelm (install|upgrade) ",
             "it needs Kubernetes, and ChartIT covers it",
             "EmbeddedCairn",
             "it is Java, and ExampleIT covers it",
