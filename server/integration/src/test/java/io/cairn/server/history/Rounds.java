@@ -29,6 +29,7 @@ final class Rounds implements AutoCloseable {
     private static final int CONNECTIONS = 12;
 
     private static final int READERS = 3;
+    private static final int CHURNERS = 3;
     private static final int PIPELINES = 3;
 
     /** What happens to the servers during a round. */
@@ -49,7 +50,9 @@ final class Rounds implements AutoCloseable {
     private final Client admin;
     private final List<Client> clients = new ArrayList<>();
     private final List<Client> readers = new ArrayList<>();
+    private final List<Client> churners = new ArrayList<>();
     private volatile boolean isDisturbed;
+    private volatile boolean isChurning;
     private long calls;
 
     /** Connects to a primary. */
@@ -57,6 +60,9 @@ final class Rounds implements AutoCloseable {
         admin = new Client(0, port, false);
         while (clients.size() < CONNECTIONS) {
             clients.add(new Client(1 + clients.size(), port, false));
+        }
+        while (churners.size() < CHURNERS) {
+            churners.add(new Client(0, port, false));
         }
     }
 
@@ -88,6 +94,10 @@ final class Rounds implements AutoCloseable {
         List<Call> all = new ArrayList<>(inBothDatabases(workload.prepare(0), workload.prepare(1), random));
         disturbance.begin();
         isDisturbed = true;
+        isChurning = workload.has(Feature.CHURN) && (workload.has(Feature.WATCH) || workload.has(Feature.CACHING));
+        List<Future<?>> churning = new ArrayList<>();
+        churners.forEach(churner ->
+                churning.add(threads.submit(() -> churn(churner, workload.keys().get(0)))));
         List<Future<List<Call>>> running = plans.stream().map(threads::submit).toList();
         try {
             disturbance.during();
@@ -96,6 +106,10 @@ final class Rounds implements AutoCloseable {
         }
         for (Future<List<Call>> one : running) {
             all.addAll(one.get());
+        }
+        isChurning = false;
+        for (Future<?> one : churning) {
+            one.get();
         }
         disturbance.end();
         all.addAll(inBothDatabases(workload.readAll(0), workload.readAll(1), random));
@@ -142,6 +156,12 @@ final class Rounds implements AutoCloseable {
         };
     }
 
+    private void churn(Client churner, String key) {
+        while (isChurning) {
+            churner.trackBriefly(key);
+        }
+    }
+
     private static boolean isUnavailable(Call call) {
         return call.replies().stream().anyMatch(reply -> reply.contains("LOADING"));
     }
@@ -179,6 +199,7 @@ final class Rounds implements AutoCloseable {
     @Override
     public void close() {
         threads.shutdownNow();
+        churners.forEach(Client::close);
         admin.close();
         clients.forEach(Client::close);
         readers.forEach(Client::close);

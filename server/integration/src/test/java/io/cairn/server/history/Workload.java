@@ -25,6 +25,8 @@ final class Workload {
         BLOCKING,
         DATABASES,
         CACHING,
+        /** Other clients keep starting and ending the tracking of a key, so that the table of watchers is often empty. */
+        CHURN,
         FAILED_APPENDS,
         REPLICA
     }
