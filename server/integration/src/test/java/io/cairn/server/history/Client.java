@@ -29,12 +29,14 @@ final class Client implements AutoCloseable {
 
     private final int id;
     private final boolean onReplica;
+    private final Clock clock;
     private final RespClient connection;
     private final RespClient invalidations; // the target of REDIRECT
     private final String invalidationsId;
     private ClientCache cache = new ClientCache(ClientCache.Options.OFF);
 
-    Client(int id, int port, boolean onReplica) throws IOException {
+    Client(int id, int port, boolean onReplica, Clock clock) throws IOException {
+        this.clock = clock;
         this.id = id;
         this.onReplica = onReplica;
         this.connection = new RespClient(port);
@@ -97,7 +99,7 @@ final class Client implements AutoCloseable {
             encode(requests.get(i), pipeline);
             ends[i] = pipeline.size();
         }
-        long sentMicros = Clock.SYSTEM.wallMicros();
+        long sentMicros = clock.wallMicros();
         connection.send(pipeline);
         List<Call> calls = new ArrayList<>();
         for (int i = 0, received = 0; i < requests.size(); i++) {
@@ -106,7 +108,7 @@ final class Client implements AutoCloseable {
                 reply = reply(connection);
             }
             Request request = requests.get(i);
-            calls.add(new Call(id, onReplica, request, replies(request, reply), sentMicros, Clock.SYSTEM.wallMicros()));
+            calls.add(new Call(id, onReplica, request, replies(request, reply), sentMicros, clock.wallMicros()));
             cache.answered(calls.get(i), exceptions[i]);
         }
         return calls;

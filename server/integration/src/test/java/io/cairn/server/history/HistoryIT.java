@@ -8,6 +8,7 @@ import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.server.SlowReads;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ final class HistoryIT {
     private static final long NANOS = TimeUnit.SECONDS.toNanos(Long.getLong("cairn.history.seconds", 13));
     private static final int MIN_ROUNDS = 100;
     private static final int ROUNDS_PER_RESYNC = 50;
-    private static final int[] DELAY_PERCENTS = {0, 3, 10, 30};
+    private static final int[] DELAY_PERCENTS = {0, 5, 15, 15, 30};
 
     @Seeded(runs = 2, longRuns = 30)
     void onDiskWithTwoLoops(long seed) throws Exception {
@@ -57,9 +58,9 @@ final class HistoryIT {
                 EnumSet.of(Feature.FIELD_TTL, Feature.CACHING, Feature.FAILED_APPENDS, Feature.REPLICA));
         Random random = new Random(seed);
         try (RedisProcess redis = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory, "--hz", "500");
-                Rounds rounds = new Rounds(redis.port())) {
+                Rounds rounds = new Rounds(redis.port(), Clock.SYSTEM)) {
             for (int round = 0; round < 5 * MIN_ROUNDS; round++) {
-                rounds.run(random, new Workload(random, possible, Set.of()), Rounds.Disturbance.NONE);
+                rounds.run(random, new Workload(random, possible, Set.of(), 1), Rounds.Disturbance.NONE);
             }
         }
     }
@@ -72,11 +73,11 @@ final class HistoryIT {
         directives.addAll(List.of("--rocksdb-row-cache-bytes", random.nextBoolean() ? "1" : "1mb"));
         Faults faults = new Faults();
         try (SlowReads slow = new SlowReads(seed);
-                RunningServer primary = RunningServer.start(faults, directives.toArray(String[]::new));
-                RunningServer replica = RunningServer.start(faults, directives.toArray(String[]::new));
+                RunningServer primary = RunningServer.start(faults.clock(), faults, directives.toArray(String[]::new));
+                RunningServer replica = RunningServer.start(faults.clock(), faults, directives.toArray(String[]::new));
                 RespClient toPrimary = new RespClient(primary.port());
                 RespClient toReplica = new RespClient(replica.port());
-                Rounds rounds = new Rounds(primary.port())) {
+                Rounds rounds = new Rounds(primary.port(), faults.clock())) {
             toReplica.call("REPLICAOF", "127.0.0.1", "" + primary.port());
             rounds.addReplica(replica.port());
             Nodes nodes = new Nodes(primary, replica, toPrimary, toReplica, faults);
@@ -85,8 +86,9 @@ final class HistoryIT {
             int round = 0;
             while (++round <= MIN_ROUNDS || System.nanoTime() - startNanos < NANOS) {
                 boolean resyncs = round % ROUNDS_PER_RESYNC == 0;
-                Set<Feature> required = resyncs ? EnumSet.of(Feature.REPLICA, Feature.LARGE_VALUES) : Set.of();
-                Workload workload = new Workload(random, EnumSet.allOf(Feature.class), required);
+                Set<Feature> required =
+                        resyncs ? EnumSet.of(Feature.REPLICA, Feature.LARGE_VALUES, Feature.DATABASES) : Set.of();
+                Workload workload = new Workload(random, EnumSet.allOf(Feature.class), required, Faults.TICK_MILLIS);
                 int delayPercent = DELAY_PERCENTS[random.nextInt(DELAY_PERCENTS.length)];
                 boolean flushes = engine.equals("rocksdb") && random.nextInt(5) == 0;
                 rounds.run(random, workload, new Trouble(nodes, workload, delayPercent, flushes, resyncs));
@@ -133,7 +135,11 @@ final class HistoryIT {
             if (flushes) {
                 nodes.flush();
             }
-            nodes.faults().set(delayPercent, workload.has(Feature.FAILED_APPENDS) ? 25 : 0);
+            nodes.faults()
+                    .set(
+                            delayPercent,
+                            workload.has(Feature.FAILED_APPENDS) ? 25 : 0,
+                            workload.has(Feature.TTL) ? 30 : 0);
         }
 
         @Override
@@ -147,7 +153,7 @@ final class HistoryIT {
 
         @Override
         public void end() {
-            nodes.faults().set(0, 0);
+            nodes.faults().set(0, 0, 0);
         }
     }
 }

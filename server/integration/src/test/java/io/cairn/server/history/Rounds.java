@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.history.Workload.Feature;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,7 +31,7 @@ final class Rounds implements AutoCloseable {
 
     private static final int READERS = 3;
     private static final int CHURNERS = 3;
-    private static final int PIPELINES = 3;
+    private static final int PIPELINES = 4;
 
     /** What happens to the servers during a round. */
     interface Disturbance {
@@ -47,6 +48,7 @@ final class Rounds implements AutoCloseable {
     }
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final Clock clock;
     private final Client admin;
     private final List<Client> clients = new ArrayList<>();
     private final List<Client> readers = new ArrayList<>();
@@ -55,22 +57,23 @@ final class Rounds implements AutoCloseable {
     private volatile boolean isChurning;
     private long calls;
 
-    /** Connects to a primary. */
-    Rounds(int port) throws IOException {
-        admin = new Client(0, port, false);
+    /** Connects to a primary that runs on the given clock. */
+    Rounds(int port, Clock clock) throws IOException {
+        this.clock = clock;
+        admin = new Client(0, port, false, clock);
         while (clients.size() < CONNECTIONS) {
-            clients.add(new Client(1 + clients.size(), port, false));
+            clients.add(new Client(1 + clients.size(), port, false, clock));
         }
         while (churners.size() < CHURNERS) {
-            churners.add(new Client(0, port, false));
+            churners.add(new Client(0, port, false, clock));
         }
     }
 
     /** Connects to its replica, which the rounds with {@link Feature#REPLICA} need. */
     void addReplica(int port) throws IOException {
         while (readers.size() < READERS) {
-            readers.add(new Client(1 + CONNECTIONS + readers.size(), port, true));
-            new Client(0, port, true).close(); // moves the next reader to another event loop
+            readers.add(new Client(1 + CONNECTIONS + readers.size(), port, true, clock));
+            new Client(0, port, true, clock).close(); // moves the next reader to another event loop
         }
     }
 
@@ -123,7 +126,9 @@ final class Rounds implements AutoCloseable {
         deleteKeys(workload);
         for (Client client : active) {
             assertEquals(List.of(), client.cached(), () -> "the cache of " + client + " is not tracked:\n" + history);
-            client.reset(0, ClientCache.Options.OFF);
+            if (workload.has(Feature.WATCH) || workload.has(Feature.CACHING)) {
+                client.reset(0, ClientCache.Options.OFF);
+            }
         }
     }
 

@@ -43,7 +43,7 @@ final class Workload {
         LIST(
                 "RPUSH K V, RPUSH K V, LPOP K, LMOVE K L LEFT RIGHT",
                 "LRANGE K 0 -1, LLEN K, LINDEX K 0",
-                "BLPOP K 0.01, BLMOVE K L LEFT RIGHT 0.01"),
+                "BLPOP K 0.02, BLMOVE K L LEFT RIGHT 0.02, BLMOVE K L LEFT RIGHT 0.02"),
         HASH("HMSET K M V M V, HDEL K M", "HGETALL K, HGET K M", ""),
         /** A hash whose fields have all expired still exists, also in Redis, so these keys get no generic commands. */
         FIELDS("HMSET K M V M V, HPEXPIRE K T FIELDS 1 M, HPEXPIRE K T FIELDS 1 M", "HGETALL K, HGET K M", ""),
@@ -51,8 +51,8 @@ final class Workload {
         ZSET(
                 "ZINCRBY K N M, ZINCRBY K N M, ZPOPMIN K",
                 "ZRANGE K 0 -1 WITHSCORES, ZSCORE K M, ZRANK K M",
-                "BZPOPMIN K 0.01"),
-        STREAM("XADD K 1-* f V", "XRANGE K - +, XLEN K", "XREAD BLOCK 10 STREAMS K 1-N");
+                "BZPOPMIN K 0.02"),
+        STREAM("XADD K 1-* f V", "XRANGE K - +, XLEN K", "XREAD BLOCK 20 STREAMS K 1-N");
 
         private final List<String> writes;
         private final List<String> reads;
@@ -70,30 +70,51 @@ final class Workload {
     }
 
     private static final List<String> GENERIC = split("DEL K, EXISTS K, RENAME K L, COPY K L REPLACE");
-    private static final List<String> TTLS = split("PEXPIRE K T, PEXPIRE K T, PEXPIRE K 60000, PERSIST K");
+    private static final List<String> TTLS = split("PEXPIRE K T, PEXPIRE K T, PEXPIRE K 600000, PERSIST K");
     private static final List<String> DATABASES = split("SWAPDB 0 1, SWAPDB 0 1, FLUSHDB, MOVE K O");
     /** These count expired keys, or hide them without a lock, so they are not used together with TTLs. */
     private static final List<String> KEYSPACE = split("DBSIZE, KEYS *");
 
+    /** The features that interact most. A round has those of one theme, and each other one with a lower probability. */
+    private static final List<Set<Feature>> THEMES = List.of(
+            Set.of(),
+            Set.of(Feature.FAILED_APPENDS),
+            Set.of(Feature.TTL),
+            Set.of(Feature.TTL, Feature.FIELD_TTL, Feature.UNITS),
+            Set.of(Feature.WATCH, Feature.CHURN),
+            Set.of(Feature.DATABASES, Feature.LARGE_VALUES),
+            Set.of(Feature.CACHING, Feature.UNITS),
+            Set.of(Feature.CACHING, Feature.BLOCKING),
+            Set.of(Feature.CACHING, Feature.BLOCKING),
+            Set.of(Feature.REPLICA));
+
     private final Random random;
+    private final int tickMillis;
     private final Set<Feature> features = EnumSet.noneOf(Feature.class);
     private final List<Type> types;
     private int values;
 
-    /** Draws a round that has the required features, and some of the possible ones. */
-    Workload(Random random, Set<Feature> possible, Set<Feature> required) {
+    /** Draws a round that has the required features, and some of the possible ones. A TTL is a few ticks. */
+    Workload(Random random, Set<Feature> possible, Set<Feature> required, int tickMillis) {
         this.random = random;
-        possible.stream().filter(feature -> random.nextInt(3) == 0).forEach(features::add);
-        features.addAll(required);
-        List<Type> candidates = Stream.concat(
-                        Stream.of(Type.STRING, Type.FIELDS, Type.FIELDS), Stream.of(Type.values()))
-                .filter(type ->
-                        type != Type.FIELDS || (has(Feature.TTL) && has(Feature.FIELD_TTL) && !has(Feature.WATCH)))
-                .toList();
+        this.tickMillis = tickMillis;
+        features.addAll(required.isEmpty() ? pick(THEMES) : required);
+        possible.stream().filter(feature -> random.nextInt(8) == 0).forEach(features::add);
+        features.retainAll(possible);
+        List<Type> candidates = candidates();
         types = Stream.generate(() -> pick(candidates))
-                .limit(random.nextInt(4) == 0 ? 2 : 1)
+                .limit(random.nextInt(5) == 0 ? 2 : 1)
                 .distinct()
                 .toList();
+    }
+
+    private List<Type> candidates() {
+        if (has(Feature.TTL) && has(Feature.FIELD_TTL) && !has(Feature.WATCH)) {
+            return List.of(Type.FIELDS, Type.STRING);
+        }
+        return has(Feature.BLOCKING)
+                ? List.of(Type.LIST, Type.LIST, Type.ZSET, Type.STREAM)
+                : List.of(Type.STRING, Type.STRING, Type.LIST, Type.HASH, Type.SET, Type.ZSET, Type.STREAM);
     }
 
     boolean has(Feature feature) {
@@ -115,7 +136,7 @@ final class Workload {
     List<Request> prepare(int db) {
         List<Request> requests = new ArrayList<>();
         for (Type type : types) {
-            for (int i = random.nextInt(5); i > 0; i--) {
+            for (int i = random.nextInt(has(Feature.BLOCKING) ? 2 : 6); i > 0; i--) {
                 requests.add(plain(db, type, type.writes.get(0)));
             }
             if (has(Feature.TTL)) {
@@ -142,8 +163,11 @@ final class Workload {
 
     private Request request(int db, boolean onReplica) {
         Type type = pick(types);
-        if (!onReplica && has(Feature.BLOCKING) && !type.blocking.isEmpty() && random.nextInt(5) == 0) {
+        if (!onReplica && has(Feature.BLOCKING) && !type.blocking.isEmpty() && random.nextInt(4) == 0) {
             return plain(db, type, pick(type.blocking));
+        }
+        if (!onReplica && has(Feature.DATABASES) && random.nextInt(8) == 0) {
+            return swapAndWrite(db, type);
         }
         if (!onReplica && has(Feature.WATCH) && random.nextInt(3) == 0) {
             return random.nextBoolean() ? plain(db, type, "WATCH K") : unit(Request.Form.MULTI, db, false);
@@ -152,6 +176,17 @@ final class Workload {
             return unit(Request.Form.values()[1 + random.nextInt(3)], db, onReplica);
         }
         return new Request(Request.Form.PLAIN, db, List.of(command(db, onReplica)));
+    }
+
+    /** Gives the keys that leave a database values which they never had in it. */
+    private Request swapAndWrite(int db, Type type) {
+        String write = type.writes.get(0);
+        return new Request(
+                Request.Form.MULTI,
+                db,
+                Stream.of("SWAPDB 0 1", "SELECT O", write, write, write, "SELECT " + db)
+                        .map(template -> fill(template, type, db))
+                        .toList());
     }
 
     private Request unit(Request.Form form, int db, boolean onReplica) {
@@ -176,9 +211,9 @@ final class Workload {
         if (!has(Feature.TTL) && random.nextInt(20) == 0) {
             templates = KEYSPACE;
         } else if (!onReplica && type != Type.FIELDS) {
-            if (has(Feature.DATABASES) && random.nextInt(5) == 0) {
+            if (has(Feature.DATABASES) && random.nextInt(8) == 0) {
                 templates = DATABASES;
-            } else if (has(Feature.TTL) && random.nextInt(4) == 0) {
+            } else if (has(Feature.TTL) && random.nextInt(3) == 0) {
                 templates = type == Type.STRING && random.nextInt(3) == 0 ? List.of("SET K V PX T") : TTLS;
             } else if (random.nextInt(8) == 0) {
                 templates = GENERIC;
@@ -198,11 +233,11 @@ final class Workload {
                     case "K" -> type.key(first);
                     case "L" -> type.key(1 - first);
                     case "O" -> "" + (1 - db);
-                    case "V" -> "v" + ++values + (has(Feature.LARGE_VALUES) ? "+".repeat(random.nextInt(3)) : "");
+                    case "V" -> "v" + ++values + (has(Feature.LARGE_VALUES) ? pick(List.of("", "+", "++", "++")) : "");
                     case "M" -> pick(has(Feature.LARGE_VALUES) ? List.of("a", "b+", "c+") : List.of("a", "b", "c"));
                     case "N" -> "" + (1 + random.nextInt(3));
-                    case "1-N" -> "1-" + random.nextInt(4);
-                    case "T" -> "" + (1 + random.nextInt(6));
+                    case "1-N" -> "1-" + random.nextInt(3);
+                    case "T" -> "" + tickMillis * (1 + random.nextInt(3));
                     default -> word;
                 })
                 .toList());

@@ -54,6 +54,11 @@ public final class RunningServer implements AutoCloseable {
         return start(null, Clock.SYSTEM, steps, directives);
     }
 
+    /** Starts a server on a clock that the test controls, with an observer of its steps. */
+    public static RunningServer start(Clock clock, StepObserver steps, String... directives) throws IOException {
+        return start(null, clock, steps, directives);
+    }
+
     /** A node of a real cluster, which knows no other yet, and takes none for dead however long the machine stands still. */
     public static RunningServer clusterNode(String... directives) throws IOException {
         List<String> all = new ArrayList<>(List.of("--cluster-enabled", "yes", "--cluster-node-timeout", "600000"));
