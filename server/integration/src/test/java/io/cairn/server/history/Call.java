@@ -19,6 +19,14 @@ record Call(
     /** EXEC found that a watched key was modified. */
     static final List<String> ABORTED = List.of("(aborted)");
 
+    /** Whether a history that is valid with this call is also valid without it. */
+    boolean isReadOnly() {
+        boolean endsWatches = request.form() == Request.Form.MULTI && !onReplica;
+        return !endsWatches
+                && request.commands().stream()
+                        .allMatch(command -> command.isRead() || command.name().equals("SELECT"));
+    }
+
     /** Whether this call must take effect before one of another client. A replica may lag behind its primary. */
     boolean precedes(Call other) {
         return answeredMicros < other.sentMicros && (onReplica || !other.onReplica);

@@ -54,35 +54,55 @@ final class History {
             }
         }
         waiting.sort(Comparator.comparingLong(client -> next(position, client).answeredMicros()));
-        for (int client : waiting) {
+        List<Integer> ready = waiting.stream()
+                .filter(client -> waiting.stream()
+                        .noneMatch(other -> next(position, other).precedes(next(position, client))))
+                .toList();
+        for (int client : ready) { // A read that fits here gains nothing from a later place.
             Call call = next(position, client);
-            if (waiting.stream().anyMatch(other -> next(position, other).precedes(call))) {
-                continue;
+            if (call.isReadOnly() && Model.after(position.state(), call).contains(position.state())) {
+                return search(position, client, position.state());
             }
-            List<Integer> done = new ArrayList<>(position.done());
-            done.set(client, done.get(client) + 1);
-            order.add(call);
-            for (Model.State state : Model.after(position.state(), call)) {
-                if (search(new Position(done, state))) {
-                    return true;
-                }
-            }
-            order.remove(order.size() - 1);
         }
-        return false;
+        return ready.stream()
+                .anyMatch(client -> Model.after(position.state(), next(position, client)).stream()
+                        .anyMatch(state -> search(position, client, state)));
+    }
+
+    /** Continues the search with a client's next call, which leads to the given state. */
+    private boolean search(Position position, int client, Model.State state) {
+        List<Integer> done = new ArrayList<>(position.done());
+        done.set(client, done.get(client) + 1);
+        order.add(next(position, client));
+        boolean isFound = search(new Position(done, state));
+        order.remove(order.size() - 1);
+        return isFound;
+    }
+
+    /** Returns a history that is not linearizable either, without the reads that are not needed to show it. */
+    History shortened() {
+        History shortest = this;
+        for (Call read : calls.stream().filter(Call::isReadOnly).toList()) {
+            History without = new History(
+                    shortest.calls.stream().filter(call -> !call.equals(read)).toList());
+            shortest = without.isLinearizable() ? shortest : without;
+        }
+        return shortest;
     }
 
     private Call next(Position position, int client) {
         return byClient.get(client).get(position.done().get(client));
     }
 
-    /** Shows the longest order that the search has found, and then the calls that cannot follow it. */
+    /** Shows the longest order that the search has found, and then the clients' next calls, which cannot follow it. */
     @Override
     public String toString() {
         long start = calls.stream().mapToLong(Call::sentMicros).min().orElse(0) / 1000 * 1000;
-        List<Call> rest = new ArrayList<>(calls);
-        longestOrder.forEach(rest::remove);
-        rest.sort(Comparator.comparingLong(Call::answeredMicros));
+        List<Call> rest = byClient.stream()
+                .flatMap(own -> own.stream()
+                        .skip(longestOrder.stream().filter(own::contains).count())
+                        .limit(1))
+                .toList();
         return lines(longestOrder, start) + (rest.isEmpty() ? "" : "none of these can follow:\n" + lines(rest, start));
     }
 

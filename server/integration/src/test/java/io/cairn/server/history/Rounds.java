@@ -119,7 +119,9 @@ final class Rounds implements AutoCloseable {
         calls += all.size();
 
         History history = new History(all);
-        assertTrue(history.isLinearizable(), () -> "no order explains this round with " + workload + ":\n" + history);
+        assertTrue(
+                history.isLinearizable(),
+                () -> "no order explains this round with " + workload + ":\n" + history.shortened());
         if (!workload.has(Feature.TTL)) { // an expired key is invalidated only when it is deleted
             active.forEach(client -> assertCurrent(client, history));
         }
