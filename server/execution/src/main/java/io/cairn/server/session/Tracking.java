@@ -255,6 +255,9 @@ public final class Tracking implements Watches.Observer {
                 peakKeys = keys.size();
             }
             watches.add(named.db(), key, noted);
+            if (!keys.containsKey(named)) { // another thread has enforced the limit before the watcher was added
+                watches.remove(named.db(), key, noted);
+            }
         }
     }
 

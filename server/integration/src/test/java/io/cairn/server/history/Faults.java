@@ -61,7 +61,8 @@ final class Faults implements StepObserver {
     private static void mayBeOvertaken(int percent) {
         ThreadLocalRandom random = ThreadLocalRandom.current();
         if (random.nextInt(100) < percent) {
-            LockSupport.parkNanos(random.nextInt(random.nextInt(5) == 0 ? MAX_DELAY_NANOS : MAX_DELAY_NANOS / 20));
+            LockSupport.parkNanos(
+                    random.nextInt(random.nextInt(100) < percent ? MAX_DELAY_NANOS : MAX_DELAY_NANOS / 20));
         }
     }
 }

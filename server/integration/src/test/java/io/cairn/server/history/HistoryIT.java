@@ -29,7 +29,7 @@ final class HistoryIT {
     private static final long NANOS = TimeUnit.SECONDS.toNanos(Long.getLong("cairn.history.seconds", 13));
     private static final int MIN_ROUNDS = 100;
     private static final int ROUNDS_PER_RESYNC = 50;
-    private static final int[] DELAY_PERCENTS = {0, 5, 15, 15, 30};
+    private static final int[] DELAY_PERCENTS = {0, 10, 25, 40, 60};
 
     @Seeded(runs = 2, longRuns = 30)
     void onDiskWithTwoLoops(long seed) throws Exception {
@@ -89,7 +89,7 @@ final class HistoryIT {
                 Set<Feature> required =
                         resyncs ? EnumSet.of(Feature.REPLICA, Feature.LARGE_VALUES, Feature.DATABASES) : Set.of();
                 Workload workload = new Workload(random, EnumSet.allOf(Feature.class), required, Faults.TICK_MILLIS);
-                int delayPercent = DELAY_PERCENTS[random.nextInt(DELAY_PERCENTS.length)];
+                int delayPercent = workload.churns() ? 0 : DELAY_PERCENTS[random.nextInt(DELAY_PERCENTS.length)];
                 boolean flushes = engine.equals("rocksdb") && random.nextInt(5) == 0;
                 rounds.run(random, workload, new Trouble(nodes, workload, delayPercent, flushes, resyncs));
             }

@@ -17,7 +17,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.stream.Stream;
 
 /**
  * Runs and checks short rounds of concurrent calls. Each round starts and ends with empty databases, so that the search
@@ -31,7 +30,6 @@ final class Rounds implements AutoCloseable {
 
     private static final int READERS = 3;
     private static final int CHURNERS = 3;
-    private static final int PIPELINES = 4;
 
     /** What happens to the servers during a round. */
     interface Disturbance {
@@ -87,7 +85,7 @@ final class Rounds implements AutoCloseable {
             throws IOException, InterruptedException, ExecutionException {
         List<Client> active = new ArrayList<>(clients);
         Collections.shuffle(active, random);
-        active = active.subList(0, 2 + random.nextInt(4));
+        active = active.subList(0, workload.clients());
         List<Callable<List<Call>>> plans = new ArrayList<>();
         active.forEach(client -> plans.add(plan(client, false, workload, random)));
         if (workload.has(Feature.REPLICA)) {
@@ -97,7 +95,7 @@ final class Rounds implements AutoCloseable {
         List<Call> all = new ArrayList<>(inBothDatabases(workload.prepare(0), workload.prepare(1), random));
         disturbance.begin();
         isDisturbed = true;
-        isChurning = workload.has(Feature.CHURN) && (workload.has(Feature.WATCH) || workload.has(Feature.CACHING));
+        isChurning = workload.churns();
         List<Future<?>> churning = new ArrayList<>();
         churners.forEach(churner ->
                 churning.add(threads.submit(() -> churn(churner, workload.keys().get(0)))));
@@ -140,9 +138,7 @@ final class Rounds implements AutoCloseable {
         ClientCache.Mode mode =
                 ClientCache.Mode.values()[caches ? random.nextInt(ClientCache.Mode.values().length) : 0];
         client.reset(db, new ClientCache.Options(mode, random.nextBoolean(), random.nextInt(5) == 0));
-        List<List<Request>> pipelines = Stream.generate(() -> workload.pipeline(db, onReplica))
-                .limit(PIPELINES)
-                .toList();
+        List<List<Request>> pipelines = workload.pipelines(db, onReplica);
         Random own = new Random(random.nextLong());
         return () -> {
             List<Call> done = new ArrayList<>();

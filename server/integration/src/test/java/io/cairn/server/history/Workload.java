@@ -17,6 +17,8 @@ import java.util.stream.Stream;
 final class Workload {
     /** What a round may include besides plain commands. */
     enum Feature {
+        /** Each client writes one key and reads the other, so that no lock orders the clients. */
+        OWN_KEYS,
         LARGE_VALUES,
         TTL,
         FIELD_TTL,
@@ -25,7 +27,7 @@ final class Workload {
         BLOCKING,
         DATABASES,
         CACHING,
-        /** Other clients keep starting and ending the tracking of a key, so that the table of watchers is often empty. */
+        /** With WATCH, the table of watchers keeps changing between empty and not empty. */
         CHURN,
         FAILED_APPENDS,
         REPLICA
@@ -78,10 +80,12 @@ final class Workload {
     /** The features that interact most. A round has those of one theme, and each other one with a lower probability. */
     private static final List<Set<Feature>> THEMES = List.of(
             Set.of(),
+            Set.of(Feature.OWN_KEYS),
             Set.of(Feature.FAILED_APPENDS),
             Set.of(Feature.TTL),
             Set.of(Feature.TTL, Feature.FIELD_TTL, Feature.UNITS),
             Set.of(Feature.WATCH, Feature.CHURN),
+            Set.of(Feature.DATABASES, Feature.LARGE_VALUES),
             Set.of(Feature.DATABASES, Feature.LARGE_VALUES),
             Set.of(Feature.CACHING, Feature.UNITS),
             Set.of(Feature.CACHING, Feature.BLOCKING),
@@ -154,11 +158,40 @@ final class Workload {
                 .toList();
     }
 
-    /** Draws the requests that a client sends before it reads the first reply. */
-    List<Request> pipeline(int db, boolean onReplica) {
-        return Stream.generate(() -> request(db, onReplica))
-                .limit(1 + random.nextInt(4))
-                .toList();
+    /** Draws the number of clients on the primary. */
+    int clients() {
+        return churns() ? 2 : 2 + random.nextInt(5);
+    }
+
+    /** Whether other clients keep starting and ending the tracking of the first key. */
+    boolean churns() {
+        return has(Feature.CHURN) && has(Feature.WATCH);
+    }
+
+    /** Draws the pipelines of a client. It sends all requests of a pipeline before it reads the first reply. */
+    List<List<Request>> pipelines(int db, boolean onReplica) {
+        List<List<Request>> pipelines = new ArrayList<>();
+        if (has(Feature.CACHING)) {
+            pipelines.add(readAll(db));
+        }
+        int own = random.nextInt(2);
+        for (int i = churns() ? 12 : 1 + random.nextInt(has(Feature.CACHING) ? 2 : 4); i > 0; i--) {
+            Type type = pick(types);
+            if (!onReplica && churns() && random.nextInt(4) > 0) {
+                pipelines.add(List.of(
+                        plain(db, type, "WATCH K", 0),
+                        plain(db, type, type.writes.get(0), 0),
+                        unit(Request.Form.MULTI, db, false)));
+            } else if (!onReplica && has(Feature.OWN_KEYS)) {
+                pipelines.add(
+                        List.of(plain(db, type, type.writes.get(0), own), plain(db, type, type.reads.get(0), 1 - own)));
+            } else {
+                pipelines.add(Stream.generate(() -> request(db, onReplica))
+                        .limit(1 + random.nextInt(4))
+                        .toList());
+            }
+        }
+        return pipelines;
     }
 
     private Request request(int db, boolean onReplica) {
@@ -166,7 +199,7 @@ final class Workload {
         if (!onReplica && has(Feature.BLOCKING) && !type.blocking.isEmpty() && random.nextInt(4) == 0) {
             return plain(db, type, pick(type.blocking));
         }
-        if (!onReplica && has(Feature.DATABASES) && random.nextInt(8) == 0) {
+        if (!onReplica && has(Feature.DATABASES) && random.nextInt(6) == 0) {
             return swapAndWrite(db, type);
         }
         if (!onReplica && has(Feature.WATCH) && random.nextInt(3) == 0) {
@@ -223,11 +256,18 @@ final class Workload {
     }
 
     private Request plain(int db, Type type, String template) {
-        return new Request(Request.Form.PLAIN, db, List.of(fill(template, type, db)));
+        return plain(db, type, template, random.nextInt(2));
+    }
+
+    private Request plain(int db, Type type, String template, int first) {
+        return new Request(Request.Form.PLAIN, db, List.of(fill(template, type, db, first)));
     }
 
     private Command fill(String template, Type type, int db) {
-        int first = random.nextInt(2);
+        return fill(template, type, db, random.nextInt(2));
+    }
+
+    private Command fill(String template, Type type, int db, int first) {
         return new Command(Stream.of(template.split(" "))
                 .map(word -> switch (word) {
                     case "K" -> type.key(first);
