@@ -5,7 +5,6 @@ import io.cairn.server.differential.Subject;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -60,12 +59,6 @@ final class Client implements AutoCloseable {
                 + (options.mode() == ClientCache.Mode.DEFAULT ? "" : " " + options.mode())
                 + (options.noLoop() ? " NOLOOP" : "")
                 + (options.isRedirected() ? " REDIRECT " + invalidationsId : "");
-    }
-
-    /** Starts and ends the tracking of a key many times. */
-    void trackBriefly(String key) {
-        List<String> once = List.of("CLIENT TRACKING ON", "TYPE " + key, "CLIENT TRACKING OFF");
-        call(Collections.nCopies(30, once).stream().flatMap(List::stream).toArray(String[]::new));
     }
 
     /** Sends commands that are not part of the history and must not fail, and returns the last reply as words. */

@@ -50,7 +50,7 @@ final class Rounds implements AutoCloseable {
     private final Client admin;
     private final List<Client> clients = new ArrayList<>();
     private final List<Client> readers = new ArrayList<>();
-    private final List<Client> churners = new ArrayList<>();
+    private final List<Churner> churners = new ArrayList<>();
     private volatile boolean isDisturbed;
     private volatile boolean isChurning;
     private long calls;
@@ -63,7 +63,7 @@ final class Rounds implements AutoCloseable {
             clients.add(new Client(1 + clients.size(), port, false, clock));
         }
         while (churners.size() < CHURNERS) {
-            churners.add(new Client(0, port, false, clock));
+            churners.add(new Churner(port));
         }
     }
 
@@ -96,9 +96,9 @@ final class Rounds implements AutoCloseable {
         disturbance.begin();
         isDisturbed = true;
         isChurning = workload.churns();
-        List<Future<?>> churning = new ArrayList<>();
-        churners.forEach(churner ->
-                churning.add(threads.submit(() -> churn(churner, workload.keys().get(0)))));
+        List<Future<Integer>> churning = churners.stream()
+                .map(churner -> threads.submit(churn(churner, workload.keys().get(0))))
+                .toList();
         List<Future<List<Call>>> running = plans.stream().map(threads::submit).toList();
         try {
             disturbance.during();
@@ -159,10 +159,14 @@ final class Rounds implements AutoCloseable {
         };
     }
 
-    private void churn(Client churner, String key) {
-        while (isChurning) {
-            churner.trackBriefly(key);
-        }
+    private Callable<Integer> churn(Churner churner, String key) {
+        return () -> {
+            int times = 0;
+            for (; isChurning; times++) {
+                churner.churn(key);
+            }
+            return times;
+        };
     }
 
     private static boolean isUnavailable(Call call) {
@@ -200,9 +204,12 @@ final class Rounds implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         threads.shutdownNow();
-        churners.forEach(Client::close);
+        isChurning = false;
+        for (Churner churner : churners) {
+            churner.close();
+        }
         admin.close();
         clients.forEach(Client::close);
         readers.forEach(Client::close);

@@ -19,6 +19,8 @@ final class Workload {
     enum Feature {
         /** Each client writes one key and reads the other, so that no lock orders the clients. */
         OWN_KEYS,
+        /** Only the first client writes, so that the others compete for keys without committing. */
+        ONE_WRITER,
         LARGE_VALUES,
         TTL,
         FIELD_TTL,
@@ -85,7 +87,7 @@ final class Workload {
             Set.of(Feature.TTL),
             Set.of(Feature.TTL, Feature.FIELD_TTL, Feature.UNITS),
             Set.of(Feature.WATCH, Feature.CHURN),
-            Set.of(Feature.DATABASES, Feature.LARGE_VALUES),
+            Set.of(Feature.DATABASES, Feature.LARGE_VALUES, Feature.ONE_WRITER),
             Set.of(Feature.DATABASES, Feature.LARGE_VALUES),
             Set.of(Feature.CACHING, Feature.UNITS),
             Set.of(Feature.CACHING, Feature.BLOCKING),
@@ -97,13 +99,14 @@ final class Workload {
     private final Set<Feature> features = EnumSet.noneOf(Feature.class);
     private final List<Type> types;
     private int values;
+    private int clients;
 
     /** Draws a round that has the required features, and some of the possible ones. A TTL is a few ticks. */
     Workload(Random random, Set<Feature> possible, Set<Feature> required, int tickMillis) {
         this.random = random;
         this.tickMillis = tickMillis;
         features.addAll(required.isEmpty() ? pick(THEMES) : required);
-        possible.stream().filter(feature -> random.nextInt(8) == 0).forEach(features::add);
+        possible.stream().filter(feature -> random.nextInt(10) == 0).forEach(features::add);
         features.retainAll(possible);
         List<Type> candidates = candidates();
         types = Stream.generate(() -> pick(candidates))
@@ -160,7 +163,7 @@ final class Workload {
 
     /** Draws the number of clients on the primary. */
     int clients() {
-        return churns() ? 2 : 2 + random.nextInt(5);
+        return churns() ? 2 : has(Feature.ONE_WRITER) ? 6 : 2 + random.nextInt(5);
     }
 
     /** Whether other clients keep starting and ending the tracking of the first key. */
@@ -175,18 +178,21 @@ final class Workload {
             pipelines.add(readAll(db));
         }
         int own = random.nextInt(2);
-        for (int i = churns() ? 12 : 1 + random.nextInt(has(Feature.CACHING) ? 2 : 4); i > 0; i--) {
+        boolean readsOnly = onReplica || (has(Feature.ONE_WRITER) && clients++ > 0);
+        for (int i = churns() || has(Feature.ONE_WRITER) ? 10 : 1 + random.nextInt(has(Feature.CACHING) ? 2 : 4);
+                i > 0;
+                i--) {
             Type type = pick(types);
-            if (!onReplica && churns() && random.nextInt(4) > 0) {
+            if (!readsOnly && churns() && random.nextInt(4) > 0) {
                 pipelines.add(List.of(
                         plain(db, type, "WATCH K", 0),
                         plain(db, type, type.writes.get(0), 0),
                         unit(Request.Form.MULTI, db, false)));
-            } else if (!onReplica && has(Feature.OWN_KEYS)) {
+            } else if (!readsOnly && has(Feature.OWN_KEYS)) {
                 pipelines.add(
                         List.of(plain(db, type, type.writes.get(0), own), plain(db, type, type.reads.get(0), 1 - own)));
             } else {
-                pipelines.add(Stream.generate(() -> request(db, onReplica))
+                pipelines.add(Stream.generate(() -> request(db, readsOnly))
                         .limit(1 + random.nextInt(4))
                         .toList());
             }
@@ -194,21 +200,21 @@ final class Workload {
         return pipelines;
     }
 
-    private Request request(int db, boolean onReplica) {
+    private Request request(int db, boolean readsOnly) {
         Type type = pick(types);
-        if (!onReplica && has(Feature.BLOCKING) && !type.blocking.isEmpty() && random.nextInt(4) == 0) {
+        if (!readsOnly && has(Feature.BLOCKING) && !type.blocking.isEmpty() && random.nextInt(4) == 0) {
             return plain(db, type, pick(type.blocking));
         }
-        if (!onReplica && has(Feature.DATABASES) && random.nextInt(6) == 0) {
+        if (!readsOnly && has(Feature.DATABASES) && random.nextInt(has(Feature.ONE_WRITER) ? 2 : 6) == 0) {
             return swapAndWrite(db, type);
         }
-        if (!onReplica && has(Feature.WATCH) && random.nextInt(3) == 0) {
+        if (!readsOnly && has(Feature.WATCH) && random.nextInt(3) == 0) {
             return random.nextBoolean() ? plain(db, type, "WATCH K") : unit(Request.Form.MULTI, db, false);
         }
         if (has(Feature.UNITS) && random.nextInt(3) == 0) {
-            return unit(Request.Form.values()[1 + random.nextInt(3)], db, onReplica);
+            return unit(Request.Form.values()[1 + random.nextInt(3)], db, readsOnly);
         }
-        return new Request(Request.Form.PLAIN, db, List.of(command(db, onReplica)));
+        return new Request(Request.Form.PLAIN, db, List.of(command(db, readsOnly)));
     }
 
     /** Gives the keys that leave a database values which they never had in it. */
@@ -222,7 +228,7 @@ final class Workload {
                         .toList());
     }
 
-    private Request unit(Request.Form form, int db, boolean onReplica) {
+    private Request unit(Request.Form form, int db, boolean readsOnly) {
         List<Command> commands = new ArrayList<>();
         int selected = db;
         for (int i = random.nextInt(4); i >= 0; i--) {
@@ -230,7 +236,7 @@ final class Workload {
                 selected = 1 - selected;
                 commands.add(Command.of("SELECT " + selected));
             }
-            commands.add(command(selected, onReplica));
+            commands.add(command(selected, readsOnly));
         }
         if (selected != db) {
             commands.add(Command.of("SELECT " + db));
@@ -238,12 +244,12 @@ final class Workload {
         return new Request(form, db, commands);
     }
 
-    private Command command(int db, boolean onReplica) {
+    private Command command(int db, boolean readsOnly) {
         Type type = pick(types);
-        List<String> templates = onReplica || random.nextBoolean() ? type.reads : type.writes;
+        List<String> templates = readsOnly || random.nextBoolean() ? type.reads : type.writes;
         if (!has(Feature.TTL) && random.nextInt(20) == 0) {
             templates = KEYSPACE;
-        } else if (!onReplica && type != Type.FIELDS) {
+        } else if (!readsOnly && type != Type.FIELDS) {
             if (has(Feature.DATABASES) && random.nextInt(8) == 0) {
                 templates = DATABASES;
             } else if (has(Feature.TTL) && random.nextInt(3) == 0) {
