@@ -123,6 +123,13 @@ public final class MetaRow {
         return (row[1] & FIELDS_EXPIRE) != 0 ? (long) LONG.get(row, SplitRow.headerBytes(row) - 8) : NO_EXPIRY;
     }
 
+    /** Returns the earliest expiry of the key or one of its fields in Unix milliseconds, or {@link #NO_EXPIRY}. */
+    public static long firstExpiryMillis(byte[] row) {
+        long ofKey = expireAtMillis(row);
+        long ofFields = fieldsExpireAtMillis(row);
+        return ofKey == NO_EXPIRY || (ofFields != NO_EXPIRY && ofFields < ofKey) ? ofFields : ofKey;
+    }
+
     /** Returns the index of the payload, which extends to the end of the row. */
     public static int payloadStart(byte[] row) {
         if ((row[1] & SplitRow.HEAD) != 0) {

@@ -11,6 +11,7 @@ import io.cairn.engine.keyspace.MetaRow;
 public final class BatchMode {
     private final EngineContext context;
     private long nowMillis;
+    private boolean followsClock;
     private boolean stream;
     private boolean importing;
     private boolean quiet;
@@ -33,8 +34,22 @@ public final class BatchMode {
         return lacksReplicas;
     }
 
+    /** Sets a time that {@link #renewClock} does not change. */
     void clock(long millis) {
         nowMillis = millis;
+        followsClock = false;
+    }
+
+    /** Sets the current time. */
+    void followClock() {
+        followsClock = true;
+        renewClock();
+    }
+
+    void renewClock() {
+        if (followsClock) {
+            nowMillis = context.clock().wallMillis();
+        }
     }
 
     boolean isQuiet() {
@@ -62,12 +77,6 @@ public final class BatchMode {
     boolean isHidden(byte[] row) {
         long expireAtMillis = MetaRow.expireAtMillis(row);
         return expireAtMillis != MetaRow.NO_EXPIRY && expireAtMillis <= expiryClockMillis();
-    }
-
-    /** Whether a key or one of its fields has expired. */
-    boolean hidesPartOf(byte[] row) {
-        long firstFieldMillis = MetaRow.fieldsExpireAtMillis(row);
-        return isHidden(row) || (firstFieldMillis != MetaRow.NO_EXPIRY && firstFieldMillis <= expiryClockMillis());
     }
 
     long nowMillis() {

@@ -114,12 +114,17 @@ public final class CommandBatch {
 
     /** Begins the batch if necessary, and sets its time to the current wall time. */
     public void begin() {
-        begin(context.clock().wallMillis());
+        mode.followClock();
+        open();
     }
 
     /** Begins the batch if necessary, and sets the wall time that it uses for expiry and for the WAL record. */
     public void begin(long nowMillis) {
         mode.clock(nowMillis);
+        open();
+    }
+
+    private void open() {
         if (!access.isOpen()) {
             access.open();
             mode.begin();
@@ -512,11 +517,12 @@ public final class CommandBatch {
         int namespace = namespace(db, key);
         int hash = KeyHash.of(namespace, key);
         byte[] row = lookup(namespace, key, hash, withValue);
-        boolean locks = row != null && (MetaRow.inRows(row) || mode.hidesPartOf(row)) && !holds(hash);
+        boolean locks = row != null && needsStripe(hash, row);
         if (locks) {
             if (!held.tryTake(hash)) {
                 throw new WouldBlockException(new BatchNeeds.Key(new DbKey(db, key)));
             }
+            mode.renewClock();
             row = lookup(namespace, key, hash, withValue);
         }
         if (row == null || !mode.isHidden(row)) {
@@ -524,6 +530,19 @@ public final class CommandBatch {
             return row;
         }
         return writing && !locks ? write(db, key) : null;
+    }
+
+    /** Whether a row that may have been read without its stripe does not suffice to answer a read. */
+    private boolean needsStripe(int hash, byte[] row) {
+        if (MetaRow.inRows(row)) {
+            return !holds(hash);
+        }
+        long firstMillis = MetaRow.firstExpiryMillis(row);
+        if (firstMillis == MetaRow.NO_EXPIRY || holds(hash)) {
+            return false;
+        }
+        mode.renewClock(); // The row may have been written after the command read the clock.
+        return firstMillis <= mode.expiryClockMillis();
     }
 
     /** Records an access for eviction on disk. The in-memory store does that itself. */

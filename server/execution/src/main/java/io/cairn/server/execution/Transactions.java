@@ -283,21 +283,30 @@ public final class Transactions {
         }
     }
 
-    /** Schedules the after-commit actions of a transaction that has completed and will not be retried. */
-    void succeeded(CommandBatch batch, Session session) {
-        for (Runnable action : session.transaction().afterCommit()) {
-            batch.whenEnded(new Outcome() {
-                @Override
-                public void committed(long offset) {
-                    action.run();
-                }
-
-                @Override
-                public void failed(StorageException failure) {
-                    // The client gets an error, and the action is dropped with the rest of the transaction.
-                }
-            });
+    /**
+     * Schedules the after-commit actions of a transaction that has completed and will not be retried.
+     *
+     * @param db the database that was selected before it, and is selected again if the commit fails
+     */
+    void succeeded(CommandBatch batch, Session session, int db) {
+        List<Runnable> actions = List.copyOf(session.transaction().afterCommit());
+        boolean hasSelected = session.db() != db;
+        if (actions.isEmpty() && !hasSelected) {
+            return;
         }
+        batch.whenEnded(new Outcome() {
+            @Override
+            public void committed(long offset) {
+                actions.forEach(Runnable::run);
+            }
+
+            @Override
+            public void failed(StorageException failure) {
+                if (hasSelected) { // The client gets an error, and the actions are dropped.
+                    session.db(db);
+                }
+            }
+        });
     }
 
     /** Ends the session's transaction, whatever the outcome of EXEC. */

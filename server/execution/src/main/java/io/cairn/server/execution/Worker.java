@@ -84,6 +84,7 @@ public final class Worker implements Committer {
 
     private Need need = Need.Place.DISK;
     private @Nullable Session author; // the tracking client that made all writes in the batch, if any
+    private boolean mayReselect; // a failed commit would undo the SELECT of a transaction
     private boolean hasPublished;
     private long begunNanos; // used on pool threads
     private long position;
@@ -166,6 +167,7 @@ public final class Worker implements Committer {
     private @Nullable BlockingBatch lock(Session session, CommandTable.Entry entry, byte[][] args, List<DbKey> more) {
         if (batch.isOpen()) {
             boolean joins = author == null
+                    && !mayReselect
                     && !batch.wants().isFull()
                     && !isAuthor(session, entry, args)
                     && !requirements.needsCommit(session, entry)
@@ -277,7 +279,8 @@ public final class Worker implements Committer {
                 author = null; // NOLOOP must not hide the writes of the clients that were served
             }
             if (ends) {
-                transactions.succeeded(batch, session);
+                transactions.succeeded(batch, session, db);
+                mayReselect = session.db() != db;
             }
             BlockRequest waiting = call.waiting();
             if (waiting != null) {
@@ -427,6 +430,7 @@ public final class Worker implements Committer {
             failure = new StorageException("ERR internal error", e);
         }
         author = null;
+        mayReselect = false;
         if (failure == null) {
             committed(end);
         } else {

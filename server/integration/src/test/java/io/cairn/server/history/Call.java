@@ -13,6 +13,9 @@ import java.util.List;
  */
 record Call(
         int client, boolean onReplica, Request request, List<String> replies, long sentMicros, long answeredMicros) {
+    /** The client that prepares and concludes a round. The replica has caught up with it before it is read. */
+    static final int ADMIN = 0;
+
     /** The WAL append failed, so the request had no effect. */
     static final List<String> REFUSED = List.of("(refused)");
 
@@ -27,8 +30,8 @@ record Call(
                         .allMatch(command -> command.isRead() || command.name().equals("SELECT"));
     }
 
-    /** Whether this call must take effect before one of another client. A replica may lag behind its primary. */
+    /** Whether this call must take effect before one of another client. A replica may lag, but not behind {@link #ADMIN}. */
     boolean precedes(Call other) {
-        return answeredMicros < other.sentMicros && (onReplica || !other.onReplica);
+        return answeredMicros < other.sentMicros && (onReplica || !other.onReplica || client == ADMIN);
     }
 }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.TestClock;
-import io.cairn.testing.server.Holder;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -27,7 +26,7 @@ final class ExpiryOrderIT {
 
     @BeforeEach
     void start() throws IOException {
-        server = RunningServer.start(clock, "--engine", "memory", "--busy-reply-threshold", "600000000");
+        server = RunningServer.start(clock, "--engine", "memory", "--busy-reply-threshold", "1");
         script = server.connect();
         reader = server.connect();
         reader.call("DEBUG", "SET-ACTIVE-EXPIRE", "0");
@@ -43,49 +42,35 @@ final class ExpiryOrderIT {
     @Test
     void aReadWaitsForTheRenewalOfAKey() throws IOException {
         reader.call("SET", "lease", "mine", "EX", "1000");
-        runPastTheDeadline("redis.call('expire', 'lease', 100000)" + PAUSE);
+        runPastTheDeadline("lease", "redis.call('expire', 'lease', 100000)" + PAUSE);
+        assertTrue(reader.call("DEBUG", "OBJECT", "lease").startsWith("-BUSY"), "DEBUG has its own way to a retry");
         assertRenewed("GET", "lease");
     }
 
     @Test
     void aReadWaitsForTheRenewalOfAField() throws IOException {
         reader.call("HSETEX", "leases", "EX", "1000", "FIELDS", "1", "lease", "mine");
-        runPastTheDeadline("redis.call('hexpire', 'leases', 100000, 'FIELDS', 1, 'lease')" + PAUSE);
+        runPastTheDeadline("leases", "redis.call('hexpire', 'leases', 100000, 'FIELDS', 1, 'lease')" + PAUSE);
         assertRenewed("HGET", "leases", "lease");
     }
 
     @Test
     void aScriptCannotRenewAnUndeclaredKeyThatWasSeenExpired() throws IOException {
         reader.call("SET", "lease", "mine", "EX", "1000");
-        runPastTheDeadline(PAUSE + "return redis.call('expire', 'lease', 100000)");
+        runPastTheDeadline("other", PAUSE + "return redis.call('expire', 'lease', 100000)");
         assertEquals(NIL, reader.call("GET", "lease"));
         assertEquals(":0\r\n", resume());
         assertEquals(NIL, reader.call("GET", "lease"));
     }
 
-    /** DEBUG runs without locks, so it has its own way to a retry. */
-    @Test
-    void debugObjectWaitsForTheLockOfAnExpiredKey() throws IOException {
-        reader.call("SET", "lease", "mine", "EX", "1000");
-        clock.stepWall(2_000_000);
-        try (Holder holder = new Holder(server, "lease")) {
-            reader.send(RawClient.request("DEBUG", "OBJECT", "lease"));
-            awaitText("cmd=debug", () -> script.call("CLIENT", "LIST"));
-            holder.letGo();
-        }
-        assertEquals("-ERR no such key\r\n", reader.reply());
-    }
-
-    private void runPastTheDeadline(String body) throws IOException {
-        reader.call("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() " + body + " end)");
-        script.send(RawClient.request("FCALL", "f", "0"));
-        // A script starts on an event loop, and is retried on another thread after 2 ms.
-        awaitText("true", () -> "" + reader.call("FUNCTION", "STATS").matches("(?s).*duration_ms\r\n:\\d{3}.*"));
+    /** Starts a script that declares a key, and lets the deadline pass once it has read the clock for the last time. */
+    private void runPastTheDeadline(String key, String body) throws IOException {
+        script.send(RawClient.request("EVAL", body, "1", key));
+        awaitText("-BUSY", () -> reader.call("MGET", key));
         clock.stepWall(2_000_000);
     }
 
     private void assertRenewed(String... read) throws IOException {
-        reader.call("CONFIG", "SET", "busy-reply-threshold", "1");
         assertTrue(reader.call(read).startsWith("-BUSY"));
         assertEquals(NIL, resume());
         assertEquals("$4\r\nmine\r\n", reader.call(read));

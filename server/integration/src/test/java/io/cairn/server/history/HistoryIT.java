@@ -152,8 +152,11 @@ final class HistoryIT {
         }
 
         @Override
-        public void end() {
+        public void end() throws IOException {
             nodes.faults().set(0, 0, 0);
+            if (workload.has(Feature.REPLICA)) {
+                nodes.awaitReplica();
+            }
         }
     }
 }

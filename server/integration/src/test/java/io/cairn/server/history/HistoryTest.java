@@ -24,6 +24,8 @@ final class HistoryTest {
         List<Call> write = List.of(call(1, "SET s:0 x", "OK", 0, 1));
         assertFalse(isLinearizable(write, call(2, "GET s:0", "nil", 2, 3)));
         assertTrue(isLinearizable(write, call(REPLICA, "GET s:0", "nil", 2, 3)));
+        assertFalse(isLinearizable(
+                List.of(call(Call.ADMIN, "SET s:0 x", "OK", 0, 1)), call(REPLICA, "GET s:0", "nil", 2, 3)));
         assertFalse(isLinearizable(write, call(REPLICA, "GET s:0", "x", 2, 3), call(REPLICA, "GET s:0", "nil", 4, 5)));
     }
 

@@ -42,7 +42,7 @@ final class Rounds implements AutoCloseable {
         default void during() throws IOException {}
 
         /** Is called when the clients have finished. */
-        default void end() {}
+        default void end() throws IOException {}
     }
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -58,7 +58,7 @@ final class Rounds implements AutoCloseable {
     /** Connects to a primary that runs on the given clock. */
     Rounds(int port, Clock clock) throws IOException {
         this.clock = clock;
-        admin = new Client(0, port, false, clock);
+        admin = new Client(Call.ADMIN, port, false, clock);
         while (clients.size() < CONNECTIONS) {
             clients.add(new Client(1 + clients.size(), port, false, clock));
         }
@@ -92,7 +92,7 @@ final class Rounds implements AutoCloseable {
             readers.forEach(reader -> plans.add(plan(reader, true, workload, random)));
         }
 
-        List<Call> all = new ArrayList<>(inBothDatabases(workload.prepare(0), workload.prepare(1), random));
+        List<Call> all = new ArrayList<>(inBothDatabases(admin, workload.prepare(0), workload.prepare(1), random));
         disturbance.begin();
         isDisturbed = true;
         isChurning = workload.churns();
@@ -113,7 +113,10 @@ final class Rounds implements AutoCloseable {
             one.get();
         }
         disturbance.end();
-        all.addAll(inBothDatabases(workload.readAll(0), workload.readAll(1), random));
+        all.addAll(inBothDatabases(admin, workload.readAll(0), workload.readAll(1), random));
+        if (workload.has(Feature.REPLICA)) {
+            all.addAll(inBothDatabases(readers.get(0), workload.readAll(0), workload.readAll(1), random));
+        }
         calls += all.size();
 
         History history = new History(all);
@@ -173,11 +176,11 @@ final class Rounds implements AutoCloseable {
         return call.replies().stream().anyMatch(reply -> reply.contains("LOADING"));
     }
 
-    private List<Call> inBothDatabases(List<Request> first, List<Request> second, Random random) {
-        admin.call("SELECT 1");
-        List<Call> done = new ArrayList<>(admin.run(second, random));
-        admin.call("SELECT 0");
-        done.addAll(admin.run(first, random));
+    private static List<Call> inBothDatabases(Client client, List<Request> first, List<Request> second, Random random) {
+        client.call("SELECT 1");
+        List<Call> done = new ArrayList<>(client.run(second, random));
+        client.call("SELECT 0");
+        done.addAll(client.run(first, random));
         return done;
     }
 

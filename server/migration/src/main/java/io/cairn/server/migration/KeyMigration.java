@@ -222,6 +222,7 @@ final class KeyMigration {
             blockingBatch.awaitEnd();
             batch.begin();
         }
+        batch.begin(); // A key may have expired during the wait.
     }
 
     private void delete(List<Item> which) {
