@@ -153,10 +153,12 @@ class GroupSyncTest {
                 GroupSync sync = new GroupSync(wal, System::nanoTime)) {
             sync.start();
             for (int i = 0; i < 1500; i++) {
-                append(wal, "r".repeat(60)); // a segment
+                append(wal, "r".repeat(60)); // half of a segment
                 while (wal.isBehind()) {
                     Thread.onSpinWait();
                 }
+                long unsynced = wal.end() - wal.durable();
+                assertTrue(unsynced <= 5 * 120, "the writer continued with " + unsynced + " unsynced bytes");
             }
         }
     }

@@ -126,7 +126,8 @@ final class PermissionsIT {
                     }
                 }
                 assertEquals("", String.join("\n", differences), peer.name());
-                assertTrue(calls > (peer == PeerServer.REDIS_8_6 ? 3000 : 0), calls + " calls");
+                // Valkey is asked only about the commands that Redis lacks.
+                assertTrue(calls > (peer == PeerServer.REDIS_8_6 ? 3000 : 100), calls + " calls");
             }
         }
     }
