@@ -39,7 +39,8 @@ record DiskLimit(Testbed testbed, long bytes) {
     /** Waits until a node has counted its data, and has evicted what exceeds its limit. */
     static void awaitLimit(ServerProcess server) throws InterruptedException {
         while (memory(server, "used_disk_counting") > 0
-                || memory(server, "used_disk_dataset") > memory(server, "maxdisk")) {
+                || memory(server, "used_disk_dataset")
+                        > Math.max(memory(server, "maxdisk"), memory(server, "maxdisk_effective"))) {
             Thread.sleep(POLL_MILLIS);
         }
     }

@@ -6,11 +6,13 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.LiveSize;
+import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.MetaKey;
+import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.SkippingCursor;
 import io.cairn.wal.time.Clock;
@@ -19,14 +21,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maintains what eviction on disk needs to know: the {@link LiveSize} of the current keyspace, and an
- * {@link AccessTable} that fits the number of keys. Both exist only while there is a limit, also on a replica, which
+ * Maintains what eviction on disk needs to know: the {@link LiveSize} of the current keyspace, its
+ * {@link EffectiveLimit}, and an {@link AccessTable} that fits the number of keys. They exist only while there is a limit, also on a replica, which
  * can therefore evict as soon as it is promoted.
  *
  * <p>Only one thread calls {@link #runOnce}.
@@ -60,6 +63,10 @@ final class DiskAccounting {
     private static final double TOLERANCE = 1.1;
 
     private static final long RECOUNT_PAUSE_MILLIS = 60_000;
+
+    /** The pause after a scan for the sample is this multiple of its duration. */
+    private static final int SCAN_PAUSE_FACTOR = 4;
+
     private static final long BATCHES_MILLIS = 1000;
     private static final int KEYS_PER_CURSOR = 1 << 16;
 
@@ -69,33 +76,47 @@ final class DiskAccounting {
     private final Path hint;
     private final MemoryPool pool;
     private final Runnable alarm;
+    private final EffectiveLimit limit;
 
     private volatile long maxBytes;
     private volatile long maxTableBytes;
     private volatile long lastBytes; // of the previous keyspace or process
     private volatile boolean mayHaveStaleSlots;
+    private volatile boolean isHintOutdated; // release 1.0 wrote it
     private volatile boolean closed;
     private MemoryPool.Lease lease = () -> {}; // guarded by this
 
     // ---- confined to the thread that calls runOnce()
     private long nextListingMillis;
+    private long nextScanMillis;
     private long savedMillis;
     private int counts;
+    private int scans;
+    private boolean isSavingLimitFailing;
 
     /** @param alarm wakes eviction */
-    DiskAccounting(EngineContext context, DataDirectory data, MemoryPool pool, Runnable alarm) {
+    DiskAccounting(EngineContext context, DataDirectory data, MemoryPool pool, EffectiveLimit limit, Runnable alarm) {
         this.context = context;
         this.clock = context.clock();
         this.data = data;
         this.hint = data.root().resolve(EvictionHint.FILE);
         this.pool = pool;
         this.alarm = alarm;
+        this.limit = limit;
         this.savedMillis = clock.monotonicMillis();
         this.nextListingMillis = savedMillis;
+        this.nextScanMillis = savedMillis;
     }
 
-    /** Starts accounting, or stops it if the limit is 0. The data must be recovered. */
-    synchronized void limit(long bytes, long tableBytes) {
+    /**
+     * Starts accounting, or stops it if the limit is 0. The data must be recovered.
+     *
+     * @param isFirst whether this is the first limit since the start
+     */
+    synchronized void limit(long bytes, long tableBytes, boolean isFirst) {
+        if (bytes != maxBytes) {
+            limit.reset(bytes);
+        }
         maxBytes = bytes;
         maxTableBytes = Math.min(MAX_TABLE_BYTES, tableBytes);
         AccessTable table = context.accessTable();
@@ -109,6 +130,9 @@ final class DiskAccounting {
         if (table == null) {
             table = loadTable();
             lease = pool.count(table::bytes);
+            if (isFirst) {
+                limit.open(bytes, isHintOutdated, context.keyspace().state().allKeys() > 0);
+            }
         }
         table.form(context.usageForm(), clock.wallMillis());
         context.accessTable(table);
@@ -119,6 +143,7 @@ final class DiskAccounting {
             if (Files.exists(hint)) {
                 EvictionHint saved = EvictionHint.read(hint, Math.max(AccessTable.MIN_BYTES, maxTableBytes));
                 lastBytes = saved.liveBytes();
+                isHintOutdated = saved.isOfFirstRelease();
                 mayHaveStaleSlots = true;
                 return saved.table();
             }
@@ -129,8 +154,11 @@ final class DiskAccounting {
     }
 
     private int tableBytes(double perKey) {
-        long bytes = Math.min(
-                maxTableBytes, (long) (perKey * context.keyspace().state().allKeys()));
+        return tableBytes(perKey, context.keyspace().state().allKeys());
+    }
+
+    private int tableBytes(double perKey, long keys) {
+        long bytes = Math.min(maxTableBytes, (long) (perKey * keys));
         return (int) Math.max(AccessTable.MIN_BYTES, bytes / TABLE_ALIGNMENT * TABLE_ALIGNMENT);
     }
 
@@ -141,11 +169,19 @@ final class DiskAccounting {
         if (table == null || keyspace.failure() != null) {
             return false;
         }
+        if (saveLimit() && isHintOutdated) {
+            save(table); // the next start would otherwise take the directory for one of release 1.0 again
+        }
         LiveSize size = keyspace.liveSize();
         if (size == null) {
             return count(keyspace);
         }
         long nowMillis = clock.monotonicMillis();
+        if (nowMillis >= nextScanMillis && size.needsScan()) {
+            enlargeSample(keyspace, size);
+            long endMillis = clock.monotonicMillis();
+            nextScanMillis = endMillis + SCAN_PAUSE_FACTOR * (endMillis - nowMillis);
+        }
         if (nowMillis >= nextListingMillis) {
             if (!compareWithFiles(keyspace, size, nowMillis)) {
                 return true;
@@ -166,7 +202,7 @@ final class DiskAccounting {
     }
 
     /**
-     * Updates the compression ratios. If the live rows appear larger than all rows in the files and memtables, the size
+     * If the live rows appear larger than all rows in the files and memtables, the size
      * is wrong and would evict too much. It is then discarded, and the result is false.
      */
     private boolean compareWithFiles(Keyspace keyspace, LiveSize size, long nowMillis) {
@@ -174,7 +210,6 @@ final class DiskAccounting {
         long liveBytes = size.uncompressedBytes();
         long memtableBytes = keyspace.store().stats().getOrDefault("memtable_bytes", 0L);
         CompressionRatios ratios = keyspace.store().compressionRatios();
-        size.ratios(ratios);
         nextListingMillis = nowMillis + LISTING_MILLIS_PER_FILE * (100 + ratios.files());
         long storedBytes = memtableBytes + ratios.rawBytes();
         if (Math.min(liveBytes, size.uncompressedBytes()) <= storedBytes * TOLERANCE) {
@@ -192,37 +227,27 @@ final class DiskAccounting {
 
     /** Gives a keyspace its size, and returns whether that has succeeded. */
     private boolean count(Keyspace keyspace) throws IOException {
-        LiveSize size = new LiveSize(keyspace.store().compressionRatios(), alarm);
-        BooleanSupplier isCancelled = () -> closed || context.keyspace().liveSize() != size;
+        RowStore store = keyspace.store();
+        long allBytes = store.stats().getOrDefault("memtable_bytes", 0L)
+                + store.compressionRatios().rawBytes();
+        LiveSize size = new LiveSize(allBytes, alarm);
         synchronized (this) {
             keyspace.liveSize(maxBytes > 0 ? size : null);
         }
         long beganMillis = clock.monotonicMillis();
         try {
-            // The batches in progress have not recorded the sizes of the rows that they replace.
-            if (!context.awaitBatches(BATCHES_MILLIS) || isCancelled.getAsBoolean()) {
+            // An outdated hint can then cause no more eviction than the writes during the count need.
+            size.assume(Math.min(Math.min(lastBytes, maxBytes), store.fileBytes()));
+            if (!scan(keyspace, size, size::counted) || (size.needsScan() && !enlargeSample(keyspace, size))) {
                 return false;
             }
-            try (RowView view = checkpoint(keyspace, size)) {
-                // An outdated hint can then cause no more eviction than the writes during the count need.
-                size.assume(
-                        Math.min(Math.min(lastBytes, maxBytes), keyspace.store().fileBytes()));
-                alarm.run();
-                RowCounter counter = new RowCounter(view, isCancelled, size::counted);
-                counter.addAll();
-                size.counted(counter.takeRest());
-            }
-            if (isCancelled.getAsBoolean()) {
-                return false;
-            }
-            size.ratios(keyspace.store().compressionRatios());
             size.complete();
         } finally {
             if (!size.isComplete()) {
                 keyspace.liveSize(null);
             }
         }
-        mayHaveStaleSlots |= counts > 1; // the keyspace has been replaced
+        mayHaveStaleSlots |= ++counts > 1; // the keyspace has been replaced
         alarm.run();
         LOG.info(
                 "counted the live data for maxdisk bytes={} maxdisk={} millis={}",
@@ -232,8 +257,34 @@ final class DiskAccounting {
         return true;
     }
 
+    private boolean enlargeSample(Keyspace keyspace, LiveSize size) throws IOException {
+        size.prepareScan();
+        return scan(keyspace, size, size::scanned);
+    }
+
+    /** Reads all rows of a new checkpoint, and returns whether that was completed. */
+    private boolean scan(Keyspace keyspace, LiveSize size, Consumer<RowSizes> parts) throws IOException {
+        BooleanSupplier isCancelled = () -> closed || context.keyspace().liveSize() != size;
+        boolean hasSeenAll = false;
+        try {
+            // The batches in progress have not recorded all that the scan relies on.
+            if (context.awaitBatches(BATCHES_MILLIS) && !isCancelled.getAsBoolean()) {
+                try (RowView view = checkpoint(keyspace, size)) {
+                    alarm.run();
+                    RowCounter counter = new RowCounter(view, size, isCancelled, parts);
+                    counter.addAll();
+                    parts.accept(counter.takeRest());
+                }
+                hasSeenAll = !isCancelled.getAsBoolean();
+            }
+        } finally {
+            size.endScan(hasSeenAll);
+        }
+        return hasSeenAll;
+    }
+
     private RowView checkpoint(Keyspace keyspace, LiveSize size) throws IOException {
-        Path path = data.checkpoint("size-" + ++counts);
+        Path path = data.checkpoint("size-" + ++scans);
         @Nullable RowView[] view = new RowView[1];
         // The keyspace lock precedes the flush lock, under which the commit lock is taken here.
         context.shared(() -> view[0] = keyspace.store()
@@ -241,7 +292,7 @@ final class DiskAccounting {
                         path,
                         fix -> keyspace.runBetweenCommits(() -> {
                             fix.run();
-                            size.begin();
+                            size.beginScan();
                         })));
         return Objects.requireNonNull(view[0]);
     }
@@ -254,7 +305,8 @@ final class DiskAccounting {
 
     /** A cursor pins memtables and files, so each one reads only a part of the keys. */
     private boolean scanKeys(Keyspace keyspace, AccessTable table, IntConsumer hashes) {
-        for (byte[] from = SystemRows.EMPTY; !closed && context.accessTable() == table; ) {
+        for (byte[] from = SystemRows.EMPTY;
+                !closed && context.accessTable() == table && context.keyspace().store() == keyspace.store(); ) {
             try (SkippingCursor keys = RowCounter.scan(keyspace.store(), Family.META, from, RowCounter.END)) {
                 for (int i = 0; i < KEYS_PER_CURSOR && keys.valid(); i++, keys.next()) {
                     hashes.accept(KeyHash.of(MetaKey.namespace(keys.key()), MetaKey.name(keys.key())));
@@ -268,10 +320,25 @@ final class DiskAccounting {
         return false;
     }
 
+    private boolean saveLimit() {
+        try {
+            limit.save();
+            isSavingLimitFailing = false;
+        } catch (IOException e) {
+            if (!isSavingLimitFailing) {
+                LOG.warn("cannot save the effective limit for maxdisk; will retry reason=\"{}\"", e.toString());
+            }
+            isSavingLimitFailing = true;
+        }
+        return !isSavingLimitFailing;
+    }
+
     private void save(AccessTable table) {
         LiveSize size = context.keyspace().liveSize();
+        isHintOutdated &= isSavingLimitFailing;
         try {
-            new EvictionHint(size != null && size.isComplete() ? size.bytes() : lastBytes, table).write(hint);
+            new EvictionHint(size != null && size.isComplete() ? size.bytes() : lastBytes, table, isHintOutdated)
+                    .write(hint);
         } catch (IOException e) {
             LOG.warn("cannot save the access statistics of keys file={} reason=\"{}\"", hint, e.toString());
         }
@@ -286,6 +353,7 @@ final class DiskAccounting {
     synchronized void close() {
         AccessTable table = context.accessTable();
         if (table != null) {
+            saveLimit();
             save(table);
         }
         lease.close();

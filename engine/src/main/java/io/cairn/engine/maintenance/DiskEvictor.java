@@ -6,8 +6,12 @@ import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.state.AccessTable;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.BlockModel;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.LiveSize;
+import io.cairn.engine.keyspace.state.RowSizes;
+import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.ReadOptions;
@@ -21,10 +25,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Enforces {@code maxdisk}: a primary evicts the keys that the {@link Sweep} selects while the {@link LiveSize} exceeds
- * the limit. The policy and the deletion of a key are those of the {@link Evictor}.
+ * the {@link EffectiveLimit}. The policy and the deletion of a key are those of the {@link Evictor}.
  *
  * <p>Eviction reads from disk, so it has its own thread, and writers do not help. They are throttled instead: from 2 %
  * above the limit, they may add only half of what eviction frees.
+ *
+ * <p>Data that is already deleted never causes an eviction or a refusal. Dropped collections are measured first, and the
+ * keys of slots that were handed over are deleted first, while writers that would exceed the limit wait.
  *
  * <p>The threads {@code eviction} and {@code disk-accounting} start when a limit is first set.
  *
@@ -40,6 +47,12 @@ public final class DiskEvictor {
     /** While the sweep passes over hot keys, writers may add one key for this many. */
     private static final int SCANNED_PER_WRITE = 32;
 
+    /** The estimate is refreshed when this share of the data has changed, and otherwise once per second. */
+    private static final double REFRESHED_SHARE = 1.0 / 64;
+
+    /** Keys of lost slots count like others if none of them has been deleted for this long. */
+    private static final long DELETION_STALLED_MILLIS = 30_000;
+
     private static final int KEYS_PER_BATCH = 256;
     private static final long TICK_MILLIS = 100;
     private static final long IDLE_MILLIS = 1000;
@@ -48,12 +61,14 @@ public final class DiskEvictor {
     private final EngineContext context;
     private final Evictor evictor;
     private final DroppedRows dropped;
+    private final EffectiveLimit effective;
     private final DiskAccounting accounting;
     private final Task evicting;
     private final Task counting;
 
     private volatile long maxBytes;
     private volatile boolean isNothingLeft;
+    private volatile boolean isDeletionStalled;
     private volatile boolean isRestUnreadable; // the keys that remain to be evicted are in corrupt blocks
     private long maxTableBytes; // this and the next two are guarded by this
     private boolean isStarted;
@@ -66,6 +81,9 @@ public final class DiskEvictor {
     private @Nullable Sweep sweep;
     private boolean isEvicting;
     private long roundLimit; // the limit with which the current round began
+    private long refreshedMillis;
+    private long lostKeys;
+    private long lostKeysChangedMillis;
     private long lastFreedBytes; // since the last victims were selected
 
     DiskEvictor(EngineContext context, Evictor evictor, DroppedRows dropped, DataDirectory data, MemoryPool pool) {
@@ -74,7 +92,9 @@ public final class DiskEvictor {
         this.dropped = dropped;
         this.prefetch = new SortedPrefetch(new RowPrefetcher(context));
         this.evicting = new Task("eviction", this::delayMillis, context, this::runOnce);
-        this.accounting = new DiskAccounting(context, data, pool, evicting.thread::wake);
+        this.effective = new EffectiveLimit(data);
+        this.refreshedMillis = context.clock().monotonicMillis();
+        this.accounting = new DiskAccounting(context, data, pool, effective, evicting.thread::wake);
         this.counting = new Task("disk-accounting", this::delayMillis, context, accounting::runOnce);
     }
 
@@ -93,7 +113,7 @@ public final class DiskEvictor {
         maxTableBytes = tableBytes;
         isNothingLeft = false;
         if (isStarted && (bytes > 0 || hasThreads)) {
-            accounting.limit(bytes, tableBytes);
+            accounting.limit(bytes, tableBytes, !hasThreads);
             for (Task task : List.of(evicting, counting)) {
                 if (hasThreads) {
                     task.thread.wake();
@@ -103,6 +123,12 @@ public final class DiskEvictor {
             }
             hasThreads = true;
         }
+    }
+
+    /** Records that an operator has set the limit, perhaps to the same value, so that no excess is tolerated any more. */
+    public synchronized void limitSetAgain() {
+        effective.reset(maxBytes);
+        limit(maxBytes, maxTableBytes);
     }
 
     synchronized void start() {
@@ -115,15 +141,46 @@ public final class DiskEvictor {
         return maxBytes;
     }
 
+    /** The limit that applies, which exceeds {@link #maxBytes} while an excess is tolerated, or 0 if there is none. */
+    public long effectiveMaxBytes() {
+        LiveSize size = context.keyspace().liveSize();
+        return effective.reportedBytes(size == null ? 0 : size.bytes());
+    }
+
+    /** Returns whether the size is still being counted, or awaits the measuring of dropped rows. */
+    public boolean isCounting() {
+        LiveSize size = context.keyspace().liveSize();
+        return maxBytes > 0
+                && (size == null
+                        || !size.isComplete()
+                        || size.droppedCount() > 0
+                        || (context.primary() && effective.isPending()));
+    }
+
     /** Returns whether commands that add data are refused, because the limit is exceeded and nothing can be evicted. */
     public boolean isRefusing() {
-        long limit = maxBytes;
+        long limit = effective.bytes();
         LiveSize size = limit == 0 ? null : context.keyspace().liveSize();
-        // A collection that was just deleted may have made enough room.
-        return size != null
-                && size.bytes() - limit > (size.droppedCount() > 0 ? limit / SLACK_SHARE : 0)
-                && context.primary()
-                && (context.importMode() || isNothingEvictable(evictor.settings()));
+        if (size == null || size.bytes() <= limit || isDeletingSlots() || !refusesAtLimit()) {
+            return false;
+        }
+        size.refuseAbove(limit); // the eviction thread may not have seen this state yet
+        return size.exceeds(limit);
+    }
+
+    /** Returns whether the arguments of a command could not be stored even if all other keys were evicted. */
+    public boolean canNeverFit(byte[][] args) {
+        long limit = effective.bytes();
+        return limit > 0 && BlockModel.exceeds(args, limit - limit / SLACK_SHARE);
+    }
+
+    private boolean refusesAtLimit() {
+        return context.primary() && (context.importMode() || isNothingEvictable(evictor.settings()));
+    }
+
+    private boolean isDeletingSlots() {
+        return !isDeletionStalled
+                && !context.keyspace().state().imports().lost().isEmpty();
     }
 
     /** Counting visits every database, so it only confirms what the eviction thread has seen. */
@@ -141,10 +198,20 @@ public final class DiskEvictor {
         if (table != null) {
             table.age(context.clock().monotonicMillis(), context.clock().wallMillis());
         }
+        refresh(size);
+        watchDeletion(keyspace.state());
+        boolean isCounted = size != null && size.isComplete();
+        long mark = size == null ? 0 : size.mark();
         dropped.measure(keyspace);
-        long limit = maxBytes;
+        if (!context.primary()) {
+            effective.follow();
+        } else if (size != null && isCounted && keyspace.liveSize() == size) {
+            effective.settle(
+                    size.bytesAt(mark), () -> size.bytesWith(keyspace.store().compressionRatios()));
+        }
+        long limit = effective.bytes();
         roundLimit = limit;
-        evictor.exceeded(size != null && limit > 0 && size.bytes() > limit);
+        evictor.exceeded(size != null && limit > 0 && size.bytes() > effectiveMaxBytes());
         if (size == null || table == null || limit == 0) {
             return false;
         }
@@ -153,12 +220,21 @@ public final class DiskEvictor {
             Evictor.Settings settings = evictor.settings();
             long eligibleKeys = evictor.eligibleKeys(settings);
             isNothingLeft = eligibleKeys == 0;
+            size.refuseAbove(refusesAtLimit() ? limit : Long.MAX_VALUE);
+            long slack = limit / SLACK_SHARE;
+            if (isDeletingSlots() && context.deletesByItself() && keyspace.failure() == null) {
+                isEvicting = false;
+                throttles = true;
+                long atLimit = size.growth() + room(size, limit);
+                size.pace(atLimit, atLimit + (refusesAtLimit() ? 0 : slack));
+                return false;
+            }
             if (settings.order() == Evictor.Order.NONE || !context.expiresAndEvicts() || keyspace.failure() != null) {
                 isEvicting = false;
                 return false;
             }
             long growth = size.growth();
-            long excess = size.bytes() - (isEvicting ? limit - limit / MARGIN_SHARE : limit);
+            long excess = size.bytesAt(mark) - (isEvicting ? limit - limit / MARGIN_SHARE : limit);
             isEvicting = excess > 0 && eligibleKeys > 0;
             long maxGrowth = Math.min(size.maxGrowth(), growth);
             if (isEvicting) {
@@ -170,9 +246,7 @@ public final class DiskEvictor {
                     && sweep(settings).isFruitless()
                     && !keyspace.store().corruption().files().isEmpty();
             throttles = excess <= 0 || (eligibleKeys > 0 && !isRestUnreadable);
-            // A limit near the largest number must not overflow.
-            long room = Math.min(limit - size.bytes(), Long.MAX_VALUE / 4);
-            long slack = limit / SLACK_SHARE;
+            long room = room(size, limit);
             size.pace(size.growth() + room, room + slack >= 0 ? size.growth() + room + slack : maxGrowth);
             return isEvicting && !isRestUnreadable;
         } finally {
@@ -180,6 +254,31 @@ public final class DiskEvictor {
                 size.pace(Long.MAX_VALUE, Long.MAX_VALUE);
             }
         }
+    }
+
+    /** A limit near the largest number must not overflow. */
+    private static long room(LiveSize size, long limit) {
+        return Math.min(limit - size.bytes(), Long.MAX_VALUE / 4);
+    }
+
+    private void refresh(@Nullable LiveSize size) {
+        long nowMillis = context.clock().monotonicMillis();
+        if (size != null
+                && size.unrefreshedShare() > (nowMillis - refreshedMillis < IDLE_MILLIS ? REFRESHED_SHARE : 0)) {
+            refreshedMillis = nowMillis;
+            size.refresh();
+        }
+    }
+
+    /** Writers must not wait forever for a deletion that fails, for example at a corrupt block. */
+    private void watchDeletion(AppliedState state) {
+        long keys = state.imports().lost().stream().mapToLong(state::keysOf).sum();
+        long nowMillis = context.clock().monotonicMillis();
+        if (keys != lostKeys || state.imports().lost().isEmpty()) {
+            lostKeys = keys;
+            lostKeysChangedMillis = nowMillis;
+        }
+        isDeletionStalled = nowMillis - lostKeysChangedMillis > DELETION_STALLED_MILLIS;
     }
 
     private Sweep sweep(Evictor.Settings settings) {
@@ -218,6 +317,7 @@ public final class DiskEvictor {
             hand.evicted();
         }
         lastFreedBytes += freed;
+        effective.evicted(freed);
         return -freed / 2;
     }
 
@@ -230,12 +330,13 @@ public final class DiskEvictor {
 
     /**
      * Commits the eviction of some victims, and returns their size without the rows of a collection. A collection ends
-     * the batch, because it may be larger than the excess.
+     * the batch, because it may be larger than the excess. The other victims count uncompressed against the excess, because
+     * they may compress less than the average.
      */
     private long evict(Keyspace keyspace, LiveSize size, AccessTable table, Evictor.Settings settings, long excess) {
         CommandBatch deleting = batch == null ? new CommandBatch(context, true) : batch;
         batch = deleting;
-        long freed = 0;
+        RowSizes freed = new RowSizes();
         int keys = 0;
         deleting.begin();
         try {
@@ -243,15 +344,18 @@ public final class DiskEvictor {
             // Reading the victims takes time, in which the limit may have been lifted or the policy changed.
             boolean continues = context.keyspace() == keyspace
                     && context.expiresAndEvicts()
-                    && maxBytes == roundLimit
+                    && effective.bytes() == roundLimit
+                    && !isDeletingSlots()
                     && evictor.settings().equals(settings);
-            for (int i = 0; continues && i < KEYS_PER_BATCH && freed < excess && !victims.isEmpty(); i++) {
+            for (int i = 0; continues && i < KEYS_PER_BATCH && !victims.isEmpty(); i++) {
                 Sweep.Victim victim = victims.remove();
                 byte[] row = table.level(victim.hash()) > victim.level() ? null : delete(deleting, victim, settings);
                 if (row != null) {
                     keys++;
-                    freed += size.bytesOf(victim.key(), row);
-                    continues = !MetaRow.inRows(row) && !deleting.wants().isFull();
+                    freed.changeKey(victim.namespace(), victim.key(), null, row);
+                    continues = freed.storedBytes(CompressionRatios.NONE) < excess
+                            && !MetaRow.inRows(row)
+                            && !deleting.wants().isFull();
                 }
             }
             deleting.commit();
@@ -259,7 +363,7 @@ public final class DiskEvictor {
             deleting.abandon();
         }
         evictor.evicted(keys);
-        return freed;
+        return size.bytesOf(freed);
     }
 
     private byte @Nullable [] delete(CommandBatch deleting, Sweep.Victim victim, Evictor.Settings settings) {

@@ -48,7 +48,8 @@ final class DroppedRows {
     }
 
     private void measure(RowStore store, LiveSize size) {
-        RowCounter counter = new RowCounter(store, () -> closed, part -> freedBytes += size.measured(part, false));
+        RowCounter counter =
+                new RowCounter(store, size, () -> closed, part -> freedBytes += size.measured(part, false));
         for (int left = size.droppedCount(); left > 0 && !closed; left -= PREFETCHED) {
             List<LiveSize.Dropped> next = size.dropped(Math.min(left, PREFETCHED));
             prefetch.get().run(() -> next, dropped -> {

@@ -18,12 +18,14 @@ import java.util.zip.CheckedOutputStream;
  * It holds no data and is not synced.
  *
  * <pre>
- *   file := "EVI1" live size(8) table, see {@link AccessTable#writeTo} crc32c(4)
+ *   file := "EVI1" live size(8) table, see {@link AccessTable#writeTo} crc32c(4) [1]
  * </pre>
+ *
+ * <p>Release 1.0 neither writes nor reads the last byte. Its absence shows that the size was measured in that release's way.
  *
  * <p><i>Confined to one thread at a time.</i>
  */
-record EvictionHint(long liveBytes, AccessTable table) {
+record EvictionHint(long liveBytes, AccessTable table, boolean isOfFirstRelease) {
     static final String FILE = "EVICTION";
 
     private static final int MAGIC = 0x45564931;
@@ -39,6 +41,9 @@ record EvictionHint(long liveBytes, AccessTable table) {
                 out.writeLong(liveBytes);
                 table.writeTo(out);
                 out.writeInt((int) checksum.getValue());
+                if (!isOfFirstRelease) {
+                    out.write(1);
+                }
             }
             Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
         } finally {
@@ -58,13 +63,17 @@ record EvictionHint(long liveBytes, AccessTable table) {
             if (in.readInt() != MAGIC) {
                 throw new IOException("the file has an unknown format");
             }
-            EvictionHint hint =
-                    new EvictionHint(in.readLong(), AccessTable.read(in, Math.min(maxTableBytes, Files.size(file))));
+            long liveBytes = in.readLong();
+            AccessTable table = AccessTable.read(in, Math.min(maxTableBytes, Files.size(file)));
             int expected = (int) checksum.getValue();
             if (in.readInt() != expected) {
                 throw new IOException("the file has a wrong checksum");
             }
-            return hint;
+            int last = in.read();
+            if (last >= 0 && last != 1) {
+                throw new IOException("the file has an unknown format");
+            }
+            return new EvictionHint(liveBytes, table, last < 0);
         }
     }
 }

@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.LiveSize;
 import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.keyspace.state.SystemRows;
+import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
@@ -18,7 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds up the sizes of rows for a {@link LiveSize} by reading them. It reads no value rows, and omits corrupt blocks.
+ * Adds up the sizes of rows for a {@link LiveSize} by reading them. It reads only the value rows that are sampled, and
+ * omits corrupt blocks.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -30,14 +32,17 @@ final class RowCounter {
     private static final int ROWS_PER_PART = 4096;
 
     private final RowView view;
+    private final LiveSize size;
     private final BooleanSupplier isCancelled;
     private final Consumer<RowSizes> parts;
-    private RowSizes sizes = new RowSizes();
+    private RowSizes sizes;
     private int rows;
 
     /** @param parts receives the sum of every few thousand rows, so that a long count takes effect gradually */
-    RowCounter(RowView view, BooleanSupplier isCancelled, Consumer<RowSizes> parts) {
+    RowCounter(RowView view, LiveSize size, BooleanSupplier isCancelled, Consumer<RowSizes> parts) {
         this.view = view;
+        this.size = size;
+        this.sizes = size.newSizes();
         this.isCancelled = isCancelled;
         this.parts = parts;
     }
@@ -45,7 +50,7 @@ final class RowCounter {
     /** Returns the sum of the rows since the last part. */
     RowSizes takeRest() {
         RowSizes rest = sizes;
-        sizes = new RowSizes();
+        sizes = size.newSizes();
         rows = 0;
         return rest;
     }
@@ -80,13 +85,22 @@ final class RowCounter {
                 }
                 byte[] row = keys.head();
                 if (!isFlushed) {
-                    sizes.addKey(1, keys.key().length - MetaKey.NAMESPACE_BYTES, row);
+                    byte[] key = keys.key();
+                    sizes.addKey(namespace, MetaKey.name(key), row, () -> valueRow(key));
                 } else if (MetaRow.inRows(row) && !isMarked(SystemRows.trashedVersion(MetaRow.version(row)))) {
                     subtractVersion(MetaRow.version(row));
                 }
             }
         }
         ELEMENTS.forEach(this::addElements);
+    }
+
+    private byte @Nullable [] valueRow(byte[] key) {
+        try {
+            return view.get(Family.VALUES, key, ReadOptions.DISK_ONCE);
+        } catch (CorruptStoreException e) {
+            return null; // the store has recorded the corruption, and the other rows give the ratio
+        }
     }
 
     private void addElements(Family family) {
@@ -100,7 +114,7 @@ final class RowCounter {
                     isGarbage = isMarked(SystemRows.trashedVersion(version));
                 }
                 if (!isGarbage) {
-                    sizes.addRow(1, family, elements.key(), elements.valueBytes());
+                    sizes.addRow(family, elements.key(), elements.valueBytes(), elements::valuePrefix);
                 }
             }
         }
@@ -116,7 +130,7 @@ final class RowCounter {
             try (SkippingCursor elements =
                     scan(view, family, SystemRows.versionStart(version), SystemRows.versionStart(version + 1))) {
                 for (; hasRow(elements); elements.next()) {
-                    sizes.addRow(-1, family, elements.key(), elements.valueBytes());
+                    sizes.subtractRow(family, elements.key(), elements.valueBytes());
                 }
             }
         }
@@ -129,7 +143,7 @@ final class RowCounter {
             for (; hasRow(keys); keys.next()) {
                 byte[] name = MetaKey.name(keys.key());
                 byte[] row = keys.head();
-                sizes.addKey(-1, name.length, row);
+                sizes.changeKey(namespace, name, row, null);
                 if (MetaRow.inRows(row)) {
                     subtractVersion(MetaRow.version(row));
                 }

@@ -64,6 +64,11 @@ public final class SkippingCursor implements AutoCloseable {
         return current().valueBytes();
     }
 
+    /** The first bytes of the current row, which must not be shorter. */
+    public byte[] valuePrefix(int bytes) {
+        return current().valuePrefix(bytes);
+    }
+
     /** Moves to the next readable row. */
     public void next() {
         byte[] last = key();

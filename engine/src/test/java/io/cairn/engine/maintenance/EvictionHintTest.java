@@ -2,6 +2,7 @@ package io.cairn.engine.maintenance;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.rows.UsageClock;
@@ -16,7 +17,7 @@ final class EvictionHintTest {
     @Test
     void refusesEveryCorruptOrTruncatedFile(@TempDir Path directory) throws IOException {
         Path file = directory.resolve(EvictionHint.FILE);
-        new EvictionHint(12_345, new AccessTable(AccessTable.MIN_BYTES, UsageClock.LAST_USED, 0)).write(file);
+        new EvictionHint(12_345, new AccessTable(AccessTable.MIN_BYTES, UsageClock.LAST_USED, 0), false).write(file);
         assertEquals(12_345, EvictionHint.read(file, Long.MAX_VALUE).liveBytes());
         assertThrows(IOException.class, () -> EvictionHint.read(file, AccessTable.MIN_BYTES - 1));
 
@@ -26,7 +27,11 @@ final class EvictionHintTest {
             flipped[at] ^= (byte) (1 << at % Byte.SIZE);
             for (byte[] corrupt : new byte[][] {flipped, Arrays.copyOf(intact, at)}) {
                 Files.write(file, corrupt);
-                assertThrows(IOException.class, () -> EvictionHint.read(file, Long.MAX_VALUE), "at " + at);
+                if (corrupt.length == intact.length - 1) { // which is the file that release 1.0 writes
+                    assertTrue(EvictionHint.read(file, Long.MAX_VALUE).isOfFirstRelease());
+                } else {
+                    assertThrows(IOException.class, () -> EvictionHint.read(file, Long.MAX_VALUE), "at " + at);
+                }
             }
         }
     }

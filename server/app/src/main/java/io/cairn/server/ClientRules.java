@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.maintenance.Janitor;
+import io.cairn.engine.rows.Refusal;
 import io.cairn.server.acl.Account;
 import io.cairn.server.acl.Denial;
 import io.cairn.server.acl.User;
@@ -39,6 +40,11 @@ final class ClientRules implements Clients, Policy {
                     + " and no password is set for the default user. In this mode connections are only accepted from the loopback"
                     + " interface. To connect from elsewhere set a password (requirepass), or switch protected-mode off if the"
                     + " network is trusted.";
+
+    // Clients recognize the error by the text of Redis, so that comes first.
+    private static final String AT_MAXMEMORY = Refusal.MAXMEMORY.text() + ".";
+    private static final String AT_MAXDISK = AT_MAXMEMORY + " The data has reached 'maxdisk'.";
+    private static final String LARGER_THAN_MAXDISK = AT_MAXMEMORY + " The value is too large for 'maxdisk'.";
 
     private final Configuration configuration;
     private final Sessions sessions;
@@ -178,8 +184,13 @@ final class ClientRules implements Clients, Policy {
     }
 
     @Override
-    public boolean isOutOfMemory() {
-        return evictor.isRefusing() || janitor.diskEvictor().isRefusing();
+    public @Nullable String refusesGrowth() {
+        return evictor.isRefusing() ? AT_MAXMEMORY : janitor.diskEvictor().isRefusing() ? AT_MAXDISK : null;
+    }
+
+    @Override
+    public @Nullable String refusesSize(byte[][] args) {
+        return janitor.diskEvictor().canNeverFit(args) ? LARGER_THAN_MAXDISK : null;
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.cairn.server;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.LiveSize;
+import io.cairn.engine.maintenance.DiskEvictor;
 import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.service.ClusterService;
 import io.cairn.server.config.ClusterDirectives;
@@ -118,14 +119,14 @@ final class InfoSections {
     }
 
     private InfoSection.Fields diskLimit(InfoSection.Fields fields) {
-        long limit = engine.janitor().diskEvictor().maxBytes();
+        DiskEvictor evictor = engine.janitor().diskEvictor();
         LiveSize size = engine.keyspace().liveSize();
-        return fields.add("maxdisk", limit)
+        return fields.add("maxdisk", evictor.maxBytes())
+                .add("maxdisk_effective", evictor.effectiveMaxBytes())
+                .add("maxdisk_refusing_writes", evictor.isRefusing() ? 1 : 0)
                 .add("used_disk_dataset", size == null ? 0 : size.bytes())
                 .add("used_disk_dataset_uncompressed", size == null ? 0 : size.uncompressedBytes())
-                .add(
-                        "used_disk_counting",
-                        limit > 0 && (size == null || !size.isComplete() || size.droppedCount() > 0) ? 1 : 0)
+                .add("used_disk_counting", evictor.isCounting() ? 1 : 0)
                 .add("mem_access_table", accessTableBytes());
     }
 

@@ -6,7 +6,6 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Commit;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.LiveSize;
-import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
@@ -82,7 +81,7 @@ final class BatchCommit implements Commit {
         metas.writeTo(into, trash, entry -> isFlushed(current.state(), entry));
         elements.drainTo(into, context.watches().listeners());
         size = current.liveSize();
-        LiveSize.Change change = size == null ? null : new LiveSize.Change(new RowSizes(), new ArrayList<>(0));
+        LiveSize.Change change = size == null ? null : new LiveSize.Change(size.newSizes(), new ArrayList<>(0));
         sizeChange = change;
         trash.writeTo(into, layout.emptied(current.state()), change);
         AccessTable table = context.accessTable();
@@ -101,8 +100,7 @@ final class BatchCommit implements Commit {
                 table.committed(entry.hash, entry.original, left);
             }
             if (entry.changed() && change != null) {
-                change.sizes().addKey(-1, entry.key.length, entry.original);
-                change.sizes().addKey(1, entry.key.length, left);
+                change.sizes().changeKey(entry.namespace, entry.key, entry.original, left);
             }
         }
         if (change != null) {

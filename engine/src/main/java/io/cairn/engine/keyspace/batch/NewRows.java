@@ -1,6 +1,7 @@
 package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.LiveSize;
 import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowFiles;
@@ -31,7 +32,7 @@ public final class NewRows implements AutoCloseable {
 
     private final CommandBatch batch;
     private final @Nullable RowFiles files;
-    private final RowSizes ingested = new RowSizes();
+    private final RowSizes ingested;
     private long heldBytes;
 
     /** Creates a destination for about {@code count} rows. */
@@ -40,6 +41,8 @@ public final class NewRows implements AutoCloseable {
         this.files = count >= MIN_INGESTED_ROWS && batch.mayWaitForDisk()
                 ? batch.current().store().newFiles()
                 : null;
+        LiveSize size = files == null ? null : batch.current().liveSize();
+        this.ingested = size == null ? new RowSizes() : size.newSizes();
     }
 
     /** Allocates the version under which the rows are put. */
@@ -70,7 +73,7 @@ public final class NewRows implements AutoCloseable {
             batch.rows().putNew(family, key, value);
         } else {
             files.put(family, key, value);
-            ingested.addRow(1, family, key, value.length);
+            ingested.addRow(family, key, value);
             hold(files.heapBytes());
         }
     }

@@ -130,8 +130,10 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
     /** Adds the new rows, and subtracts those that they replace. */
     void addChanges(RowSizes sizes) {
         for (int i = 0; i < Math.min(changes.size(), storedBytes.length); i++) {
-            sizes.addRow(-1, family, changes.key(i), storedBytes[i]);
-            sizes.addRow(1, family, changes.key(i), changes.row(i) == RowChanges.DELETED ? -1 : changes.row(i).length);
+            sizes.subtractRow(family, changes.key(i), storedBytes[i]);
+            if (changes.row(i) != RowChanges.DELETED) {
+                sizes.addRow(family, changes.key(i), changes.row(i));
+            }
         }
     }
 

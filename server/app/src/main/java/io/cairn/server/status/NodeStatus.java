@@ -29,6 +29,7 @@ record NodeStatus(
         long commandsPerSecond,
         long memoryBytes,
         @Nullable Long diskFreeBytes,
+        @Nullable DiskLimit diskLimit,
         @Nullable Link primary,
         List<Replica> replicas,
         @Nullable ReplicaCheck replicaCheck,
@@ -44,6 +45,13 @@ record NodeStatus(
             @Nullable Long applyLagMillis,
             @Nullable Long promotionMillis,
             @Nullable FullResync fullResync) {}
+
+    /**
+     * The live data against {@code maxdisk}.
+     *
+     * @param effectiveMaxBytes the limit that applies, which is higher while an excess is tolerated
+     */
+    record DiskLimit(long usedBytes, long maxBytes, long effectiveMaxBytes, boolean counting) {}
 
     /** The progress of a full resync. */
     record FullResync(long percent, @Nullable Long secondsLeft) {}
@@ -126,6 +134,7 @@ record NodeStatus(
                 info.number("instantaneous_ops_per_sec"),
                 info.number("used_memory"),
                 info.optionalNumber("disk_free_bytes"),
+                info.number("maxdisk") > 0 ? diskLimit(info) : null,
                 isReplica ? link(info) : null,
                 replicas(info),
                 info.number("replica_check_last_time") > 0 ? replicaCheck(info) : null,
@@ -161,6 +170,15 @@ record NodeStatus(
                 .filter(name -> name.matches("db[0-9]+"))
                 .mapToLong(name -> info.parts(name).number("keys"))
                 .sum();
+    }
+
+    private static DiskLimit diskLimit(InfoFields info) {
+        long maxBytes = info.number("maxdisk");
+        return new DiskLimit(
+                info.number("used_disk_dataset"),
+                maxBytes,
+                Math.max(maxBytes, info.number("maxdisk_effective")),
+                info.number("used_disk_counting") == 1);
     }
 
     private static Link link(InfoFields info) {

@@ -6,6 +6,7 @@ import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.status.ClusterStatus.Member;
 import io.cairn.server.status.NodeStatus.Archive;
 import io.cairn.server.status.NodeStatus.Backups;
+import io.cairn.server.status.NodeStatus.DiskLimit;
 import io.cairn.server.status.NodeStatus.FullResync;
 import io.cairn.server.status.NodeStatus.Link;
 import io.cairn.server.status.NodeStatus.Quorum;
@@ -36,6 +37,9 @@ final class StatusText {
                         + (node.diskFreeBytes() == null
                                 ? ""
                                 : ", " + scaledSize(node.diskFreeBytes()) + " free on disk"));
+        if (node.diskLimit() != null) {
+            table.add("Limit", diskLimit(node.diskLimit()));
+        }
         table.add(
                 "Load",
                 count(node.clients(), "client") + ", " + count(node.commandsPerSecond(), "command") + " per second");
@@ -100,6 +104,15 @@ final class StatusText {
             console.line("%s%s (%s): %s", problem.severity(), where, problem.code(), problem.description());
             console.line("  %s", problem.remedy());
         }
+    }
+
+    private static String diskLimit(DiskLimit limit) {
+        return scaledSize(limit.usedBytes()) + " of maxdisk " + scaledSize(limit.maxBytes()) + " ("
+                + Math.round(100.0 * limit.usedBytes() / limit.maxBytes()) + " %)"
+                + (limit.effectiveMaxBytes() > limit.maxBytes()
+                        ? ", effective limit " + scaledSize(limit.effectiveMaxBytes())
+                        : "")
+                + (limit.counting() ? ", counting in progress" : "");
     }
 
     private static String role(NodeStatus node) {

@@ -399,7 +399,7 @@ public final class Directives {
             .directive(Kind.MEMORY, "maxdisk", "0")
             .range(1 << 20, Long.MAX_VALUE)
             .doc(
-                    "With engine rocksdb, the limit on the stored size of the live data, at which maxmemory-policy applies. The files can take twice as much. 0 for no limit.");
+                    "With engine rocksdb, the limit on the compressed size of the live data, at which maxmemory-policy applies. The files can take twice as much. 0 for no limit.");
     public static final Directive MAXMEMORY_CLIENTS = MEMORY_AND_KEYS
             .directive(Kind.MEMORY_SHARE, "maxmemory-clients", "0")
             .effect("large requests and replies wait for memory, whereas Redis disconnects clients immediately")

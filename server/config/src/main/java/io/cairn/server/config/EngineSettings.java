@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -117,6 +118,12 @@ public final class EngineSettings {
         }
         oversizedCaches().ifPresent(lines::add);
         DiskHeadroom.warning(configuration).ifPresent(lines::add);
+        if (number(Directives.MAXDISK) > 0
+                && configuration.text(Directives.ROCKS_COMPRESSION).equals("none")) {
+            lines.add(
+                    "maxdisk limits the compressed size of the data, so with rocksdb-compression none the files can be"
+                            + " many times larger");
+        }
         for (Directive directive : List.of(Directives.ROCKS_DATABASE_OPTIONS, Directives.ROCKS_FAMILY_OPTIONS)) {
             try {
                 for (String name : new OptionString(configuration.text(directive)).overridden()) {
@@ -212,6 +219,12 @@ public final class EngineSettings {
         }) {
             configuration.follow(eviction, value -> evict(engine, accessTableBytes));
         }
+        AtomicBoolean isConfigSet = new AtomicBoolean(); // the first call reports the value from the start
+        configuration.follow(Directives.MAXDISK, value -> {
+            if (isConfigSet.getAndSet(true) && !isInMemory()) {
+                engine.janitor().diskEvictor().limitSetAgain();
+            }
+        });
         AtomicLong checkedLimit = new AtomicLong(number(Directives.MAXDISK)); // by warnings(), at startup
         configuration.follow(Directives.MAXDISK, value -> {
             if (checkedLimit.getAndSet(Long.parseLong(value)) != Long.parseLong(value) && !isInMemory()) {

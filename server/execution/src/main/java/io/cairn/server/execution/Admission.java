@@ -29,7 +29,6 @@ public final class Admission {
     private static final String NO_DEBUG = "ERR DEBUG command not allowed. If the enable-debug-command option is set to"
             + " \"local\", you can run it from a local connection, otherwise you need to set this option in the"
             + " configuration file, and then restart the server.";
-    static final String OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
     private static final String LISTENING =
             "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed" + " in this context";
     private static final String PLAIN_CODE = "ERR ";
@@ -91,7 +90,7 @@ public final class Admission {
             }
         }
         if (refusal == null && entry != null) {
-            refusal = forbidden(session, entry);
+            refusal = forbidden(session, entry, args);
         }
         Transaction transaction = session.transaction();
         if (refusal != null) {
@@ -106,6 +105,14 @@ public final class Admission {
             return QUEUED;
         }
         return null;
+    }
+
+    /** Whether the batch must commit before a request is admitted, because its deletions may make room for that request. */
+    public boolean needsCommit(CommandBatch batch, CommandTable.@Nullable Entry entry) {
+        return entry != null
+                && (entry.is(Flag.DENYOOM) || entry.is(Flag.MAY_REPLICATE) || entry == exec)
+                && batch.wants().uncommittedBytes() > 0
+                && policy.refusesGrowth() != null;
     }
 
     /** A redirection may depend on whether a key exists. */
@@ -145,7 +152,7 @@ public final class Admission {
         return session.transaction().isOpen() && entry.is(Flag.NO_MULTI) ? NOT_IN_MULTI : null;
     }
 
-    private @Nullable Reply forbidden(Session session, CommandTable.Entry entry) {
+    private @Nullable Reply forbidden(Session session, CommandTable.Entry entry, byte[][] args) {
         Transaction transaction = session.transaction();
         if (session.followsRedirects() && (entry.is(Flag.WRITE) || entry.is(Flag.READONLY))) {
             String elsewhere = policy.redirect();
@@ -153,8 +160,11 @@ public final class Admission {
                 return Reply.error(elsewhere);
             }
         }
-        if (policy.isOutOfMemory() && needsMemory(transaction, entry)) {
-            return Reply.error(OUT_OF_MEMORY);
+        if (needsMemory(transaction, entry)) {
+            String reason = policy.refusesData(args);
+            if (reason != null) {
+                return Reply.error(reason);
+            }
         }
         boolean writes = entry.is(Flag.WRITE) || entry == exec && transaction.writes();
         if (writes) {

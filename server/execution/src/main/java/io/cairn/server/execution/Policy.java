@@ -39,9 +39,20 @@ public interface Policy {
         return false;
     }
 
-    /** Whether the memory limit is reached, so that commands that may use more memory are rejected. */
-    default boolean isOutOfMemory() {
-        return false;
+    /** The error for commands that may add data while the memory or disk limit is reached, otherwise null. */
+    default @Nullable String refusesGrowth() {
+        return null;
+    }
+
+    /** The error for a command that adds data if its arguments can never be stored, otherwise null. */
+    default @Nullable String refusesSize(byte[][] args) {
+        return null;
+    }
+
+    /** The error for a command that adds data, for either of these reasons, or null. */
+    default @Nullable String refusesData(byte[][] args) {
+        String reason = refusesGrowth();
+        return reason == null ? refusesSize(args) : reason;
     }
 
     /** The request router in cluster mode, otherwise null. */

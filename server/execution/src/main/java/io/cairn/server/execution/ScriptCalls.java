@@ -176,6 +176,10 @@ public final class ScriptCalls implements ScriptedCommands {
         if (limits.contains(Limit.READ_ONLY) && (writes || entry.is(Flag.MAY_REPLICATE))) {
             throw new CommandException(READ_ONLY_SCRIPT);
         }
+        String tooLarge = entry.is(Flag.DENYOOM) ? policy.refusesSize(args) : null;
+        if (tooLarge != null) {
+            throw new CommandException(tooLarge);
+        }
         if (limits.contains(Limit.HAS_WRITTEN)) {
             String failure = writes ? storageRefusal(entry.is(Flag.DENYOOM)) : null;
             if (failure != null) {
@@ -191,8 +195,9 @@ public final class ScriptCalls implements ScriptedCommands {
                 throw new CommandException(reason);
             }
         }
-        if (entry.is(Flag.DENYOOM) && !limits.contains(Limit.ALLOW_OOM) && policy.isOutOfMemory()) {
-            throw new CommandException(Admission.OUT_OF_MEMORY);
+        String full = entry.is(Flag.DENYOOM) && !limits.contains(Limit.ALLOW_OOM) ? policy.refusesGrowth() : null;
+        if (full != null) {
+            throw new CommandException(full);
         }
     }
 
@@ -218,8 +223,9 @@ public final class ScriptCalls implements ScriptedCommands {
             return "ERR Can not run script on cluster, 'no-cluster' flag is set.";
         }
         boolean writes = !flags.has(ScriptFlags.Flag.NO_WRITES);
-        if (writes && !flags.has(ScriptFlags.Flag.ALLOW_OOM) && policy.isOutOfMemory()) {
-            return Admission.OUT_OF_MEMORY;
+        String full = writes && !flags.has(ScriptFlags.Flag.ALLOW_OOM) ? policy.refusesGrowth() : null;
+        if (full != null) {
+            return full;
         }
         String reason = writes ? writeRefusal(session, !flags.has(ScriptFlags.Flag.ALLOW_OOM)) : null;
         if (reason == null && !flags.has(ScriptFlags.Flag.ALLOW_STALE)) {

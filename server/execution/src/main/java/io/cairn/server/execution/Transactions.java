@@ -97,6 +97,14 @@ public final class Transactions {
                 : "NOPERM " + denial.message(session.account().name());
     }
 
+    /** The error for a command that adds data while the limit is reached, otherwise null. */
+    @Nullable
+    String refusesGrowth(Session session, CommandTable.Entry entry, boolean isExec) {
+        return entry.is(Flag.DENYOOM) || (isExec && session.transaction().needsMemory())
+                ? policy.refusesGrowth()
+                : null;
+    }
+
     /** The request router in cluster mode, otherwise null. */
     @Nullable
     ClusterRouting router() {

@@ -333,8 +333,14 @@ public final class Worker implements Committer {
                 return transactions.redirected(session, isExec, elsewhere);
             }
         }
-        // Permissions and replicas may have changed while the command waited.
+        // Permissions, the size of the data and replicas may have changed while the command waited.
         String denial = batch.mayWaitForDisk() ? transactions.refusesRights(session, entry, args) : null;
+        if (denial == null && batch.mayWaitForDisk()) {
+            denial = transactions.refusesGrowth(session, entry, requirements.isExec(entry));
+            if (denial != null) {
+                counters.error(denial);
+            }
+        }
         if (denial == null && batch.mode().lacksReplicas() && requirements.writes(session, entry)) {
             counters.error(CommittedOffset.NOREPLICAS);
             denial = CommittedOffset.NOREPLICAS;

@@ -279,6 +279,9 @@ final class ClientRun {
 
     private void admit(CommandTable.@Nullable Entry entry, byte[][] args) {
         Session session = connection.session();
+        if (loop.services().admission().needsCommit(worker.batch(), entry)) {
+            loop.commit();
+        }
         loop.markDirty(connection);
         loop.beginBatch();
         session.active(

@@ -117,8 +117,8 @@ final class LiveSizeIT {
             cache.fill("k", 100);
             long size = cache.awaitSize();
             assertTrue(size > 100_000);
-            RowSizes error = new RowSizes();
-            error.addRow(1, Family.ROWS, new byte[8], 1 << 30);
+            RowSizes error = server.context().keyspace().liveSize().newSizes();
+            error.addRow(Family.ROWS, new byte[8], 1 << 30, byte[]::new);
             server.context().keyspace().liveSize().counted(error);
             await("the size is correct again", () -> cache.awaitSize() == size);
         }

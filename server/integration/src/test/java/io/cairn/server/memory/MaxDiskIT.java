@@ -24,7 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks the policies at {@code maxdisk}. */
 final class MaxDiskIT {
-    private static final String OOM = "OOM command not allowed when used memory > 'maxmemory'.";
+    private static final String OOM =
+            "OOM command not allowed when used memory > 'maxmemory'. The data has reached 'maxdisk'.";
 
     @Test
     void evictsNothingWithoutALimit() throws IOException {

@@ -17,10 +17,11 @@ import java.util.Set;
  */
 record Health(List<Problem> problems) {
     /** The INFO sections in which problems are detected. */
-    static final String[] SECTIONS = {"Clients", "Persistence", "Stats", "Replication", "Rows", "TLS"};
+    static final String[] SECTIONS = {"Clients", "Memory", "Persistence", "Stats", "Replication", "Rows", "TLS"};
 
     private static final int LAG_SECONDS = 60;
     private static final double CLIENTS_WARNING_RATIO = 0.9;
+    private static final double MAXDISK_WARNING_RATIO = 1.05;
     private static final long MIB = 1 << 20;
     private static final int STALE_SECONDS = 10;
     private static final long RENEWAL_SECONDS = 14 * 86_400;
@@ -105,6 +106,7 @@ record Health(List<Problem> problems) {
     static Health of(InfoValues snapshot) {
         List<Problem> found = new ArrayList<>();
         refusals(snapshot, found);
+        diskLimit(snapshot, found);
         corruption(snapshot, found);
         asReplica(snapshot, found);
         asPrimary(snapshot, found);
@@ -192,6 +194,27 @@ record Health(List<Problem> problems) {
             return "Fail over to an intact replica, and then repeat REPLICAOF on this node to force a full resync.";
         }
         return "Restore a backup if there is one. Otherwise run REPAIR, which keeps the readable keys and lists the others.";
+    }
+
+    private static void diskLimit(InfoValues snapshot, List<Problem> found) {
+        long limit = snapshot.number("maxdisk");
+        long used = snapshot.number("used_disk_dataset");
+        if (snapshot.number("maxdisk_refusing_writes") == 1) {
+            critical(
+                    found,
+                    "maxdisk_reached",
+                    "Writes are rejected because the data (" + used / MIB + " MB) has reached maxdisk (" + limit / MIB
+                            + " MB), and no key can be evicted.",
+                    "Raise maxdisk, delete keys, or choose a maxmemory-policy that can evict them.");
+        }
+        if (Math.min(used, snapshot.number("maxdisk_effective")) > limit * MAXDISK_WARNING_RATIO) {
+            warning(
+                    found,
+                    "maxdisk_exceeded",
+                    "The data exceeds maxdisk (" + limit / MIB + " MB) by " + (used - limit) / MIB
+                            + " MB, which it already did at an upgrade or a promotion.",
+                    "Set maxdisk again: to more than used_disk_dataset to keep the data, or to the same value to enforce it.");
+        }
     }
 
     private static void corruption(InfoValues snapshot, List<Problem> found) {

@@ -91,6 +91,13 @@ public record DiskCache(RespClient client) implements AutoCloseable {
         return number("used_disk_dataset_uncompressed");
     }
 
+    /** Waits until the size is known, and returns the stored size after all writes so far. */
+    public long settledSize(RunningServer server) throws IOException {
+        awaitSize();
+        Objects.requireNonNull(server.context().keyspace().liveSize()).refresh();
+        return number("used_disk_dataset");
+    }
+
     /** Counts all rows again, and returns their uncompressed size. */
     public long recount() throws IOException {
         long limit = number("maxdisk");
