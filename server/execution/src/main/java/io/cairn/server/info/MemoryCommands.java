@@ -168,6 +168,7 @@ public final class MemoryCommands {
                 throw CommandException.syntax();
             }
         }
+        call.batch().mode().quiet(true);
         byte[] row = call.batch().peek(call.db(), call.arg(2));
         if (row == null) {
             return Reply.NULL;
