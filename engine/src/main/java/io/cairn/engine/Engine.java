@@ -1,5 +1,6 @@
 package io.cairn.engine;
 
+import io.cairn.engine.directory.AccessSource;
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.DataDirectory;
@@ -314,7 +315,9 @@ public final class Engine implements Closeable {
      *     while flushes are excluded, so it must not wait for the keyspace lock.
      */
     public Checkpoint checkpoint(Consumer<Runnable> guard) throws IOException {
-        return active.checkpoint(guard);
+        Evictor.Order order = evictor.settings().order();
+        boolean usesAccesses = order == Evictor.Order.LAST_USED || order == Evictor.Order.LEAST_USED;
+        return active.checkpoint(guard, usesAccesses ? AccessSource.of(context) : AccessSource.NONE);
     }
 
     /**
@@ -327,7 +330,7 @@ public final class Engine implements Closeable {
 
     /** Starts receiving a keyspace that corresponds to {@code offset} in the replication history {@code id}. */
     public Staging stage(String id, long offset) throws IOException {
-        return replacer.stage(id, offset);
+        return replacer.stage(id, offset).keepingAccesses(context.usageForm());
     }
 
     /**
@@ -338,7 +341,7 @@ public final class Engine implements Closeable {
         ResumeNote note = data.unfinished();
         return note == null || note.kind() != ResumeNote.Kind.RESYNC
                 ? null
-                : Staging.resume(data, options, context.limits(), note);
+                : Staging.resume(data, options, context.limits(), note).keepingAccesses(context.usageForm());
     }
 
     /**
@@ -353,7 +356,7 @@ public final class Engine implements Closeable {
      */
     public boolean install(Staging staging, @Nullable LogIdentity primary, BooleanSupplier isWanted)
             throws IOException {
-        return replacer.install(staging, primary, isWanted);
+        return replacer.install(staging, primary, isWanted, janitor.diskEvictor());
     }
 
     /** Returns the number of keys in the last snapshot or file loaded since the start. */

@@ -13,6 +13,7 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.maintenance.Collector;
+import io.cairn.engine.maintenance.DiskEvictor;
 import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.LogTail;
@@ -74,9 +75,14 @@ final class KeyspaceReplacer {
         }
     }
 
-    boolean install(Staging staging, @Nullable LogIdentity primary, BooleanSupplier isWanted) throws IOException {
+    boolean install(Staging staging, @Nullable LogIdentity primary, BooleanSupplier isWanted, DiskEvictor eviction)
+            throws IOException {
         try (staging) {
-            return install(loaded(staging), isWanted, (next, detached) -> {
+            Runnable[] adoptAccesses = new Runnable[1];
+            return install(loaded(staging), isWanted, () -> adoptAccesses[0].run(), (next, detached) -> {
+                adoptAccesses[0] = eviction.prepareAccesses(
+                        staging.accesses(), next.keyspace().state().allKeys());
+                staging.accesses().delete();
                 Replay.all(detached, executor);
                 if (isWanted.getAsBoolean()) {
                     String snapshotId = next.keyspace().state().identity().id();
@@ -129,6 +135,11 @@ final class KeyspaceReplacer {
     }
 
     private boolean install(Generation next, BooleanSupplier isWanted, Preparation preparation) throws IOException {
+        return install(next, isWanted, () -> {}, preparation);
+    }
+
+    private boolean install(Generation next, BooleanSupplier isWanted, Runnable onSwitch, Preparation preparation)
+            throws IOException {
         Generation[] old = new Generation[1];
         try {
             context.staged();
@@ -146,6 +157,7 @@ final class KeyspaceReplacer {
                 if (isWanted.getAsBoolean()) {
                     old[0] = active.generation();
                     active.switchTo(next);
+                    onSwitch.run();
                     applier.resume();
                 }
             });

@@ -163,9 +163,9 @@ public final class ActiveGeneration {
         context.exclusively(() -> control.exclusively(work));
     }
 
-    public Checkpoint checkpoint(Consumer<Runnable> guard) throws IOException {
+    public Checkpoint checkpoint(Consumer<Runnable> guard, AccessSource accesses) throws IOException {
         Path path = data.checkpoint("checkpoint-" + checkpoints.incrementAndGet());
-        return Checkpoint.of(context.keyspace(), path, options.databases(), guard);
+        return Checkpoint.of(context.keyspace(), path, options.databases(), guard, accesses);
     }
 
     /** Persists the rows if they have changed, so that a restart has less WAL to replay. */

@@ -1,6 +1,7 @@
 package io.cairn.engine.directory;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.KeyAccess;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.SystemRows;
@@ -47,17 +48,20 @@ public final class Checkpoint implements Closeable {
     private final RowView view;
     private final AppliedState state;
     private final @Nullable Pin pin;
+    private final AccessSource accesses;
     private volatile boolean abandoned;
 
-    private Checkpoint(Path path, RowView view, AppliedState state, @Nullable Pin pin) {
+    private Checkpoint(Path path, RowView view, AppliedState state, @Nullable Pin pin, AccessSource accesses) {
         this.path = path;
         this.view = view;
         this.state = state;
         this.pin = pin;
+        this.accesses = accesses;
     }
 
     /** Creates a checkpoint with the store's files hard-linked under {@code path}, and pins the WAL at its offset. */
-    static Checkpoint of(Keyspace keyspace, Path path, int databases, Consumer<Runnable> guard) throws IOException {
+    static Checkpoint of(Keyspace keyspace, Path path, int databases, Consumer<Runnable> guard, AccessSource accesses)
+            throws IOException {
         Wal wal = keyspace.wal();
         @Nullable Pin pin = wal == null ? null : wal.pin(keyspace.state().offset());
         try {
@@ -70,7 +74,7 @@ public final class Checkpoint implements Closeable {
             if (pin != null) {
                 pin.advance(state.offset());
             }
-            return new Checkpoint(path, view, state, pin);
+            return new Checkpoint(path, view, state, pin, accesses);
         } catch (RuntimeException e) {
             if (pin != null) {
                 pin.close();
@@ -211,6 +215,11 @@ public final class Checkpoint implements Closeable {
     /** Starts a scan of the keys that {@link #drain(EntrySink)} sends, from a key in a space onwards. */
     public KeyScan scan(int fromSpace, byte[] fromKey) {
         return new KeyScan(view, state, spaces(), fromSpace, fromKey, () -> abandoned);
+    }
+
+    /** The current access statistics of a key that a {@link #scan} has returned, or null if there are none. */
+    public @Nullable KeyAccess access(KeyRange.Key key) {
+        return accesses.of(state.namespace(key.space()), key.name());
     }
 
     /** Estimates the number of keys and element rows. Deleted collections count until they are compacted away. */

@@ -1,6 +1,7 @@
 package io.cairn.engine.directory;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.KeyAccess;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.KeyHash;
@@ -16,7 +17,10 @@ import io.cairn.engine.types.StoredValues;
 import io.cairn.engine.types.element.CollectionLoader;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +42,8 @@ public final class Loader implements EntrySink {
     private final Limits limits;
     private final RowBatch batch;
     private final ObjIntConsumer<byte[]> onKey;
+    private final Consumer<List<ReceivedAccesses.Entry>> onAccesses;
+    private final List<ReceivedAccesses.Entry> accesses = new ArrayList<>();
     private int batchBytes;
     private long versions;
 
@@ -46,17 +52,28 @@ public final class Loader implements EntrySink {
     private @Nullable CollectionLoader open;
 
     public Loader(RowSink store, AppliedState state, Limits limits) {
-        this(store, state, limits, state.versions(), (name, ofDb) -> {});
+        this(store, state, limits, state.versions(), (name, ofDb) -> {}, entries -> {});
     }
 
-    /** Creates a loader that allocates the versions above {@code versions} and reports each key with its database. */
-    Loader(RowSink store, AppliedState state, Limits limits, long versions, ObjIntConsumer<byte[]> onKey) {
+    /**
+     * Creates a loader that allocates the versions above {@code versions} and reports each key with its database.
+     *
+     * @param onAccesses receives the access statistics of keys after these have been written
+     */
+    Loader(
+            RowSink store,
+            AppliedState state,
+            Limits limits,
+            long versions,
+            ObjIntConsumer<byte[]> onKey,
+            Consumer<List<ReceivedAccesses.Entry>> onAccesses) {
         this.store = store;
         this.state = state;
         this.limits = limits;
         this.batch = store.newBatch();
         this.versions = versions;
         this.onKey = onKey;
+        this.onAccesses = onAccesses;
         state.storedIn(store);
     }
 
@@ -129,6 +146,11 @@ public final class Loader implements EntrySink {
     }
 
     @Override
+    public void accessed(int db, byte[] key, long expireAtMillis, KeyAccess access) {
+        accesses.add(new ReceivedAccesses.Entry(state.namespace(db, key), key, expireAtMillis != -1, access));
+    }
+
+    @Override
     public void end() {
         put(db, key, current().row());
         open = null;
@@ -183,6 +205,10 @@ public final class Loader implements EntrySink {
         store.write(batch);
         batch.clear();
         batchBytes = 0;
+        if (!accesses.isEmpty()) {
+            onAccesses.accept(accesses);
+            accesses.clear();
+        }
     }
 
     /** Like {@link #finish()}, but first sets the offset and selected database of the loaded data. */

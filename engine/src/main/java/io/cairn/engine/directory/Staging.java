@@ -4,10 +4,12 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.KeyUsage;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.UsageClock;
 import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
@@ -18,6 +20,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.ObjIntConsumer;
@@ -61,6 +64,8 @@ public final class Staging implements Closeable {
     private final EngineOptions options;
     private final Limits limits;
     private final String name;
+    private final ReceivedAccesses accesses;
+    private volatile UsageClock.@Nullable Form usageForm;
     private volatile @Nullable ResumeNote note;
     private volatile @Nullable AppliedState state;
     private volatile @Nullable Loader loader;
@@ -75,6 +80,7 @@ public final class Staging implements Closeable {
         this.options = options;
         this.limits = limits;
         this.name = name;
+        this.accesses = new ReceivedAccesses(data.generation(name));
         this.note = note;
     }
 
@@ -159,14 +165,40 @@ public final class Staging implements Closeable {
         } else {
             bulk = BulkLoad.begin(Files.createDirectories(rowsDirectory()), options.rocks());
         }
-        loader = new Loader(rows(), state(), limits);
+        loader = newLoader(state());
     }
 
     /** Continues loading keys after the {@link #storedState}. */
     public void resumeKeys(AppliedState stored) {
         state = stored;
         bulk = BulkLoad.resume(rowsDirectory(), options.rocks(), stored.versions());
-        loader = new Loader(rows(), stored, limits);
+        loader = newLoader(stored);
+    }
+
+    private Loader newLoader(AppliedState into) {
+        return new Loader(rows(), into, limits, into.versions(), (key, db) -> {}, this::accessed);
+    }
+
+    /** Keeps the access statistics that arrive with the keys from now on, for a policy of the given form. */
+    public Staging keepingAccesses(UsageClock.Form form) {
+        usageForm = form;
+        return this;
+    }
+
+    /** The access statistics that were kept for the disk store. The caller must delete them before it publishes. */
+    public ReceivedAccesses accesses() {
+        return accesses;
+    }
+
+    private void accessed(List<ReceivedAccesses.Entry> entries) {
+        UsageClock.Form form = usageForm;
+        RowStore memory = store;
+        KeyUsage usage = memory == null ? null : memory.usage();
+        if (form != null && usage != null) {
+            ReceivedAccesses.apply(entries, usage, form);
+        } else if (form != null) {
+            accesses.append(entries);
+        }
     }
 
     private RowSink rows() {
@@ -239,7 +271,13 @@ public final class Staging implements Closeable {
             this.number = number;
             this.counts = AppliedState.empty(state().identity(), options.databases(), options.slots(), 0, -1);
             this.files = writer;
-            this.keys = new Loader(writer == null ? rows() : writer, counts, limits, number * VERSIONS_PER_PART, onKey);
+            this.keys = new Loader(
+                    writer == null ? rows() : writer,
+                    counts,
+                    limits,
+                    number * VERSIONS_PER_PART,
+                    onKey,
+                    Staging.this::accessed);
         }
 
         /** Returns the sink for the keys. */

@@ -11,7 +11,7 @@ import java.util.BitSet;
  *
  * <pre>
  *   calls := ( string | longString | begin ( element | pair | scored | part )* end
- *            | beginTimedHash timedPair* end | library | arriving )*
+ *            | beginTimedHash timedPair* end | library | arriving | accessed )*
  * </pre>
  *
  * <p>Exactly {@code count} elements are sent between {@code begin} and {@code end}: {@code element} for lists (head
@@ -94,6 +94,9 @@ public interface EntrySink {
      * @param move the name of the slot migration
      */
     default void arriving(String move, BitSet slots) throws IOException {}
+
+    /** Receives the access statistics of the key that was sent last, between keys. A sink may ignore this call. */
+    default void accessed(int db, byte[] key, long expireAtMillis, KeyAccess access) throws IOException {}
 
     /** Ends the key that {@code begin} started. */
     void end() throws IOException;

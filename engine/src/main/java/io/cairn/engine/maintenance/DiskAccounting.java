@@ -1,6 +1,7 @@
 package io.cairn.engine.maintenance;
 
 import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.ReceivedAccesses;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AccessTable;
@@ -151,6 +152,26 @@ final class DiskAccounting {
             LOG.warn("ignoring the saved access statistics of keys file={} reason=\"{}\"", hint, e.toString());
         }
         return new AccessTable(tableBytes(SHRINKS_TO), context.usageForm(), clock.wallMillis());
+    }
+
+    /** See {@link DiskEvictor#prepareAccesses}. */
+    Runnable prepareTable(ReceivedAccesses received, long keys) {
+        if (context.accessTable() == null || received.isEmpty()) {
+            return () -> {};
+        }
+        int bytes = tableBytes(SHRINKS_TO, keys);
+        pool.lease(bytes).close(); // makes the row cache yield
+        AccessTable table = received.toTable(bytes, context.usageForm(), clock.wallMillis());
+        return table == null ? () -> {} : () -> replaceTable(table);
+    }
+
+    private synchronized void replaceTable(AccessTable table) {
+        if (context.accessTable() != null) {
+            table.form(context.usageForm(), clock.wallMillis());
+            lease.close();
+            lease = pool.count(table::bytes);
+            context.accessTable(table);
+        }
     }
 
     private int tableBytes(double perKey) {

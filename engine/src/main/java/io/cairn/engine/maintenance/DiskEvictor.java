@@ -1,6 +1,7 @@
 package io.cairn.engine.maintenance;
 
 import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.ReceivedAccesses;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
@@ -134,6 +135,15 @@ public final class DiskEvictor {
     synchronized void start() {
         isStarted = true;
         limit(maxBytes, maxTableBytes);
+    }
+
+    /**
+     * Builds the access table for the keyspace of a full resync.
+     *
+     * @return the step that puts it into use, which must run when that keyspace has become current
+     */
+    public Runnable prepareAccesses(ReceivedAccesses received, long keys) {
+        return accounting.prepareTable(received, keys);
     }
 
     /** The limit, or 0 if there is none. */

@@ -192,6 +192,7 @@ final class SnapshotSender {
                         db = key.db();
                         writer.database(db, state.keys(db), state.expires(db));
                     }
+                    writer.nextKeyAccess(checkpoint.access(key));
                     next.drain(key, writer);
                 }
             }

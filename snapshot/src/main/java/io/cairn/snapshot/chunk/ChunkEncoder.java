@@ -2,6 +2,7 @@ package io.cairn.snapshot.chunk;
 
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.KeyRange;
+import io.cairn.engine.entry.KeyAccess;
 import io.cairn.snapshot.rdb.RdbDialect;
 import io.cairn.snapshot.rdb.RdbOutput;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
@@ -11,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes ranges of keys as chunks. A chunk ends after the first key that fills it, or within a value that does not
@@ -45,7 +47,7 @@ final class ChunkEncoder {
     /** Encodes the function libraries and slot imports, which end at {@link ChunkPosition#FIRST_KEY}. */
     void encodePreamble(Checkpoint checkpoint, ChunkPosition start, Output output) throws IOException {
         Run run = new Run(start, output, () -> 0);
-        run.value(ChunkPosition.START.space(), -1, ChunkPosition.START.key(), writer -> {
+        run.value(ChunkPosition.START.space(), -1, ChunkPosition.START.key(), null, writer -> {
             checkpoint.drainLibraries(writer);
             checkpoint.drainImports(writer);
         });
@@ -53,12 +55,12 @@ final class ChunkEncoder {
     }
 
     /** Encodes a range, up to the position after its last key. */
-    void encode(KeyRange range, ChunkPosition start, Output output) throws IOException {
+    void encode(Checkpoint checkpoint, KeyRange range, ChunkPosition start, Output output) throws IOException {
         Run run = new Run(start, output, range::rowsRead);
         List<KeyRange.Key> keys = range.keys();
         for (int i = 0; i < keys.size(); i++) {
             KeyRange.Key key = keys.get(i);
-            run.value(key.space(), key.db(), key.name(), writer -> range.drain(key, writer));
+            run.value(key.space(), key.db(), key.name(), checkpoint.access(key), writer -> range.drain(key, writer));
             if (run.isFull() || i == keys.size() - 1) {
                 run.cutBetweenKeys(ChunkPosition.after(key.space(), key.name()));
             }
@@ -99,10 +101,11 @@ final class ChunkEncoder {
             this.rowsRead = rowsRead;
         }
 
-        void value(int inSpace, int db, byte[] name, Value value) throws IOException {
+        void value(int inSpace, int db, byte[] name, @Nullable KeyAccess access, Value value) throws IOException {
             space = inSpace;
             key = name;
             writer.ensureSelected(db);
+            writer.nextKeyAccess(access); // its length varies, so positions within the value do not count it
             valueStart = writer.writtenBytes();
             if (start.isBetweenKeys()) {
                 value.writeTo(writer);

@@ -97,7 +97,7 @@ public final class ChunkSource implements AutoCloseable {
             }
         }
         if (keys != null) {
-            encoder.encode(keys, start, range);
+            encoder.encode(checkpoint, keys, start, range);
         } else if (start.space() < 0) {
             encoder.encodePreamble(checkpoint, start, range);
         } else {

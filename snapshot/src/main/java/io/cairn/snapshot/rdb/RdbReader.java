@@ -2,6 +2,7 @@ package io.cairn.snapshot.rdb;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FunctionLibrary;
+import io.cairn.engine.entry.KeyAccess;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.snapshot.digest.KeyText;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Locale;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,6 +79,7 @@ public final class RdbReader {
         events.version(version);
         ValueReader values = new ValueReader(source, sink, version == RdbCodes.VALKEY);
         long expireAtMillis = -1;
+        KeyAccess access = null;
         while (true) {
             int opcode = source.unsignedByte();
             if (version < RdbCodes.FIRST_WITH_CHECKSUM && opcode < RdbCodes.OPCODE_EXPIRETIME_MS && opcode >= 128) {
@@ -86,8 +89,8 @@ public final class RdbReader {
             switch (opcode) {
                 case RdbCodes.OPCODE_EXPIRETIME -> expireAtMillis = expiry(source.intLittleEndian() * 1000L);
                 case RdbCodes.OPCODE_EXPIRETIME_MS -> expireAtMillis = expiry(source.longLittleEndian());
-                case RdbCodes.OPCODE_FREQ -> source.unsignedByte();
-                case RdbCodes.OPCODE_IDLE -> source.length();
+                case RdbCodes.OPCODE_FREQ -> access = new KeyAccess(true, source.unsignedByte());
+                case RdbCodes.OPCODE_IDLE -> access = new KeyAccess(false, source.length());
                 case RdbCodes.OPCODE_SELECTDB -> db = database();
                 case RdbCodes.OPCODE_RESIZEDB -> events.databaseSize(db, source.length(), source.length());
                 case RdbCodes.OPCODE_AUX -> aux(sink, events, KeyText.of(source.string()), source.string());
@@ -121,10 +124,14 @@ public final class RdbReader {
                         source.skip(resumePosition - source.position());
                         db = resumeDb;
                     } else {
-                        key(opcode, values, expireAtMillis);
+                        byte[] key = key(opcode, values, expireAtMillis);
+                        if (key != null && access != null) {
+                            sink.accessed(db, key, expireAtMillis, access);
+                        }
                         events.key(db, source.position());
                     }
                     expireAtMillis = -1;
+                    access = null;
                 }
             }
         }
@@ -253,7 +260,8 @@ public final class RdbReader {
         return (int) index;
     }
 
-    private void key(int type, ValueReader values, long expireAtMillis) throws IOException {
+    /** Reads a key, and returns its name if it was passed to the sink. */
+    private byte @Nullable [] key(int type, ValueReader values, long expireAtMillis) throws IOException {
         boolean isSupported =
                 RdbCodes.isSupportedType(type) && (version != RdbCodes.VALKEY || type <= RdbCodes.TYPE_VALKEY_HASH_2);
         if (!isSupported && type >= 128) {
@@ -264,9 +272,11 @@ public final class RdbReader {
             skipValue(type, key);
         } else if (values.read(type, db, key, expireAtMillis)) {
             keys++;
+            return key;
         } else {
             emptyKeys++;
         }
+        return null;
     }
 
     private void skipValue(int type, byte[] key) throws IOException {

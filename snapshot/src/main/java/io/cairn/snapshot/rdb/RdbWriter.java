@@ -1,6 +1,7 @@
 package io.cairn.snapshot.rdb;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.KeyAccess;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   rdb    := "REDIS0009" aux* (FUNCTION2 code)* ( SELECTDB db [RESIZEDB keys expires] key* )* EOF crc64
- *   key    := [EXPIRETIME_MS millis] type name value
+ *   key    := [IDLE seconds | FREQ counter] [EXPIRETIME_MS millis] type name value
  * </pre>
  *
  * <p>It writes only the plain types 0 (string), 1 (list), 2 (set), 4 (hash) and 5 (sorted set), the stream types that
@@ -136,6 +137,18 @@ public final class RdbWriter implements EntrySink {
         code(RdbCodes.OPCODE_RESIZEDB);
         length(keys);
         length(expires);
+    }
+
+    /** Writes the access statistics of the next key, if it has any. Its database must be selected. */
+    public void nextKeyAccess(@Nullable KeyAccess access) throws IOException {
+        requireClosed("access");
+        if (access != null && access.isFrequency()) {
+            code(RdbCodes.OPCODE_FREQ);
+            code((int) access.value());
+        } else if (access != null) {
+            code(RdbCodes.OPCODE_IDLE);
+            length(access.value());
+        }
     }
 
     @Override

@@ -14,7 +14,10 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.state.AccessTable;
+import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.rows.UsageClock;
 import io.cairn.snapshot.digest.DumpDigest;
 import io.cairn.snapshot.rdb.RdbDialect;
 import io.cairn.snapshot.rdb.RdbOutput;
@@ -114,6 +117,30 @@ class ChunkTest {
         }
         sink.part(new StreamPart.State(count, new StreamId(count, 0), new StreamId(1, 0), StreamId.ZERO, count, 0));
         sink.end();
+    }
+
+    @Test
+    void continuesWithinAValueWhoseIdleTimeHasChanged() throws IOException {
+        try (Engine engine = engineWith(sink -> addLargeValues(sink, new Random(1)), false)) {
+            engine.evictor().settings(new Evictor.Settings(0, Evictor.Order.LAST_USED, false, 5, false));
+            try (Checkpoint checkpoint = engine.checkpoint()) {
+                Dump expected = new Dump();
+                checkpoint.drain(expected);
+                List<Chunk> pieced = new ArrayList<>();
+                for (ChunkPosition position = ChunkPosition.START; !position.isEnd(); ) {
+                    // Keys that the table does not know are as old as it is, which takes one or five bytes to encode.
+                    long createdMillis = pieced.size() % 2 == 0 ? 0 : Long.MAX_VALUE / 2;
+                    engine.context()
+                            .accessTable(new AccessTable(AccessTable.MIN_BYTES, UsageClock.LAST_USED, createdMillis));
+                    try (ChunkSource source =
+                            ChunkSource.start(checkpoint, position, task -> new Thread(task).start(), 1)) {
+                        pieced.add(source.next());
+                    }
+                    position = pieced.get(pieced.size() - 1).end(position);
+                }
+                assertEquals(expected, decode(bytes(pieced)));
+            }
+        }
     }
 
     @Seeded(runs = 1, longRuns = 20)

@@ -141,14 +141,59 @@ public final class AccessTable {
         return level == TOP ? 0 : Math.max(0, wallMillis - endMillis[level]) / SECOND_MILLIS;
     }
 
+    /**
+     * Like {@link #idleSeconds(int, long)}, but each level is at least a second older than the next. The order of the keys
+     * then survives in an RDB stream, and no key appears more than 31 seconds too old.
+     */
+    public long orderedIdleSeconds(int hash, long wallMillis) {
+        int level = level(hash);
+        long[] ends = endMillis;
+        if (level == 0) {
+            return Math.max(0, wallMillis - ends[0]) / SECOND_MILLIS + TOP;
+        }
+        long millis = 0;
+        for (int each = TOP - 1; each >= level; each--) {
+            millis = Math.max(millis + SECOND_MILLIS, wallMillis - ends[each]);
+        }
+        return millis / SECOND_MILLIS;
+    }
+
     /** Moves a key to the period that contains the given idle time. */
     public void idleSeconds(int hash, long seconds, long wallMillis) {
+        level(hash, levelOf(seconds, wallMillis));
+    }
+
+    /** The level of the period that contains an idle time. */
+    public int levelOf(long seconds, long wallMillis) {
         long[] ends = endMillis;
         int level = TOP;
         while (level > 1 && (wallMillis - ends[level - 1]) / SECOND_MILLIS < seconds) {
             level--;
         }
-        level(hash, level);
+        return level;
+    }
+
+    /** Adds a key with a level, as far as that is in range. */
+    public void restoreLevel(int hash, boolean expires, int level) {
+        put(hash, Math.max(1, Math.min(TOP, level)) | (expires ? AccessSlots.EXPIRES : 0));
+    }
+
+    /** Chooses the periods of an empty table so that they divide a sample of idle times into equal shares. */
+    public synchronized void divideInto(int[] idleSeconds, long wallMillis) {
+        if (idleSeconds.length == 0) {
+            return;
+        }
+        int[] sorted = idleSeconds.clone();
+        Arrays.sort(sorted);
+        long[] ends = new long[TOP];
+        long previous = -1;
+        for (int level = TOP - 1; level >= 1; level--) {
+            long seconds = sorted[(int) ((long) (TOP - 1 - level) * sorted.length / (TOP - 1))];
+            previous = Math.max(seconds, previous + 1);
+            ends[level] = wallMillis - previous * SECOND_MILLIS + 1; // just after the access of that key
+        }
+        ends[0] = Math.min(ends[1], wallMillis - sorted[sorted.length - 1] * SECOND_MILLIS);
+        endMillis = ends;
     }
 
     /** Sets the level of a key, as far as it is in range. */
