@@ -170,6 +170,26 @@ public final class ManifestCopy {
         }
     }
 
+    /**
+     * Refuses a stopped store whose manifest has a corrupt record that its copy has intact. RocksDB could take that for
+     * a torn tail, open an older version and delete the newer files.
+     */
+    static void requireNotBehindCopy(Path store) {
+        try {
+            Directory files = FsDirectory.existing(store);
+            String name = currentName(store, files.list());
+            long copied = ManifestFile.intactEnd(
+                    files, PREFIX + name, 0, store.resolve(name).toFile().length());
+            long intact = ManifestFile.intactEnd(files, name, 0, copied);
+            if (intact < copied) {
+                throw new CorruptStoreException(store.resolve(name) + ": a record at file offset " + intact
+                        + " is corrupt" + CorruptStoreException.ADVICE);
+            }
+        } catch (IOException e) {
+            throw RocksFailures.of("verify its manifest", e);
+        }
+    }
+
     /** Writes the manifest of a stopped store and a file CURRENT to another directory, as intact as the copy allows. */
     static void restore(Path store, Path target) throws IOException {
         Directory source = FsDirectory.existing(store);

@@ -53,6 +53,7 @@ public final class RocksDirectory {
             return;
         }
         requireKnownFamilies(directory);
+        ManifestCopy.requireNotBehindCopy(directory);
     }
 
     /**

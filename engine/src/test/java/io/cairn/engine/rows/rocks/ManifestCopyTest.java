@@ -15,6 +15,7 @@ import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -92,6 +93,25 @@ class ManifestCopyTest {
             }
         }
         change(manifest(rows), random.nextInt(80_000), 1 + random.nextInt(255));
+        try (SalvagedStore salvaged = SalvagedStore.open(rows)) {
+            assertComplete(salvaged);
+        }
+    }
+
+    /** RocksDB takes such a record for a torn tail, opens an older version and deletes the newer files. */
+    @Test
+    void refusesToOpenAManifestWhoseRecordSeemsToExceedIt() throws IOException {
+        Path rows = directory.resolve("rows");
+        fill(rows).close();
+        ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(manifest(rows))).order(ByteOrder.LITTLE_ENDIAN);
+        int last = bytes.limit() / (32 << 10) * (32 << 10);
+        while (last + 7 + bytes.getShort(last + 4) < bytes.limit()) {
+            last += 7 + bytes.getShort(last + 4);
+        }
+        change(manifest(rows), last + 5, 0x80);
+        assertThrows(
+                CorruptStoreException.class,
+                () -> RocksRowStore.open(rows, RocksOptions.small()).close());
         try (SalvagedStore salvaged = SalvagedStore.open(rows)) {
             assertComplete(salvaged);
         }
