@@ -277,12 +277,12 @@ final class KeyspaceReplacer {
         return true;
     }
 
-    /** Installs other keys under an unrelated replication ID. Returns false if {@code isWanted} did. */
-    boolean replaceWithCopy(InitialData keys, BooleanSupplier isWanted, Preparation preparation) throws IOException {
+    /** Installs other keys under an unrelated replication ID, unless {@code isWanted} returns false. */
+    void replaceWithCopy(InitialData keys, BooleanSupplier isWanted, Preparation preparation) throws IOException {
         Keyspace old = active.keyspace();
         try (Staging staging = stage(options.newId().get(), active.offset() + 1)) {
             keys.into(staging.sink());
-            return install(staging.finish(), isWanted, preparation);
+            install(staging.finish(), isWanted, preparation);
         } finally {
             if (active.keyspace() != old) {
                 onRenewal.run();

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -107,23 +108,33 @@ public final class Repair {
         Losses losses = new Losses(state.hasSlots());
         String report = "repair-" + corrupt.name() + ".txt";
         long[] lostKeys = new long[1];
-        boolean isInstalled = replacer.replaceWithCopy(
-                new ReadableKeys(keyspace.store(), state, losses, () -> !isWanted.getAsBoolean())::copyTo,
-                isWanted,
-                (copy, detached) -> {
-                    long copied = copy.keyspace().state().allKeys();
-                    lostKeys[0] = ownKeys(state) - copied;
-                    List<String> lines = new ArrayList<>(losses.lines());
-                    lines.add("repaired into " + copy.name() + ": keys=" + copied + " lost_keys=" + lostKeys[0]
-                            + " offset=" + state.offset() + "\n");
-                    data.write(report, String.join("\n", lines));
-                    if (!losses.isEmpty()) {
-                        data.announceReplaced(corrupt.name(), clock.wallMillis());
-                    }
-                });
-        if (!isInstalled) {
-            Files.deleteIfExists(data.root().resolve(report));
-            throw new IOException("the node has changed its role or is shutting down");
+        AtomicReference<Generation> repaired = new AtomicReference<>(corrupt);
+        BooleanSupplier isInstalled = () -> active.generation() != corrupt && active.generation() == repaired.get();
+        try {
+            replacer.replaceWithCopy(
+                    new ReadableKeys(keyspace.store(), state, losses, () -> !isWanted.getAsBoolean())::copyTo,
+                    isWanted,
+                    (copy, detached) -> {
+                        repaired.set(copy);
+                        long copied = copy.keyspace().state().allKeys();
+                        lostKeys[0] = ownKeys(state) - copied;
+                        List<String> lines = new ArrayList<>(losses.lines());
+                        lines.add("repaired into " + copy.name() + ": keys=" + copied + " lost_keys=" + lostKeys[0]
+                                + " offset=" + state.offset() + "\n");
+                        data.write(report, String.join("\n", lines));
+                        if (!losses.isEmpty()) {
+                            data.announceReplaced(corrupt.name(), clock.wallMillis());
+                        }
+                    });
+            if (!isInstalled.getAsBoolean()) {
+                throw new IOException("the node has changed its role or is shutting down");
+            }
+        } catch (IOException | RuntimeException e) {
+            if (!isInstalled.getAsBoolean()) {
+                Files.deleteIfExists(data.root().resolve(report));
+                throw e;
+            }
+            LOG.error("the repaired store is in use, but the corrupt one could not be moved away or deleted", e);
         }
         return new Result(true, lostKeys[0], data.root().resolve(report).toString());
     }

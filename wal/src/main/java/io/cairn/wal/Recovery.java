@@ -262,7 +262,7 @@ final class Recovery {
         if (skipped != null) {
             logger.error(
                     "deleting the WAL up to the end of a corrupt segment: file={} reason=\"{}\" to={}; this node does"
-                            + " not need it, but replicas that do will need a full resync",
+                            + " not need it, but replicas that do will need a full resync, and an archive that lacks it a new base backup",
                     skipped.file(),
                     skipped.reason(),
                     start);

@@ -35,10 +35,14 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the calling thread.</i>
  */
 public final class ReadableKeys {
+    /** The heap that a lost key takes besides its name. The report copies it a few times. */
+    private static final int KEY_BYTES = 60;
+
     private final RowView rows;
     private final AppliedState state;
     private final Losses losses;
     private final BooleanSupplier isCancelled;
+    private long lostBytes;
 
     /** Prepares the copy, which ends with an exception once {@code isCancelled} is true. */
     public ReadableKeys(RowView rows, AppliedState state, Losses losses, BooleanSupplier isCancelled) {
@@ -109,6 +113,13 @@ public final class ReadableKeys {
                 StoredValues.drain(db, key, row, rows, new EntrySink.Discarding());
             }
         } catch (CorruptStoreException e) {
+            lostBytes += KEY_BYTES + key.length;
+            if (lostBytes > Runtime.getRuntime().maxMemory() / 16) {
+                throw new IOException(
+                        "the list of unreadable keys does not fit into the heap: restore a backup, or run"
+                                + " cairn salvage with a larger -Xmx in CAIRN_JAVA_OPTS",
+                        e);
+            }
             losses.keys().add(db, key);
             return;
         }

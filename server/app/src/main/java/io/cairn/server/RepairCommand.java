@@ -8,6 +8,7 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.BackupDirectives;
+import java.util.List;
 
 /**
  * The REPAIR command. A {@link Repair} gives up the unreadable keys, so the command points to any intact copy first.
@@ -68,7 +69,13 @@ final class RepairCommand {
 
     private void requireNoIntactCopy() {
         String force = " REPAIR FORCE gives up the unreadable keys instead";
-        for (ReplicaFeed replica : parts.replication().replication().feeds().all()) {
+        List<ReplicaFeed> replicas =
+                List.copyOf(parts.replication().replication().feeds().all());
+        if (replicas.isEmpty() && engine.context().isFollowed()) {
+            throw new CommandException("ERR a replica that has disconnected may have an intact copy, which it would"
+                    + " replace when it returns." + force + ".");
+        }
+        for (ReplicaFeed replica : replicas) {
             if (replica.hello().canTakeOver() && !replica.isCorrupt()) {
                 throw new CommandException(
                         "ERR the replica at " + replica.host() + " may have an intact copy. Fail over"

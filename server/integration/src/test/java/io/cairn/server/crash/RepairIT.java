@@ -176,6 +176,33 @@ final class RepairIT {
     }
 
     @Test
+    void aFailureAfterTheSwitchStillReportsTheLosses() throws IOException {
+        fillAndCorrupt();
+        StepObserver fail = step -> {
+            if (step == Step.BEFORE_DELETE) {
+                throw new StorageException("injected");
+            }
+        };
+        try (RunningServer server = RunningServer.start(fail, options());
+                RespClient client = new RespClient(server.port())) {
+            assertError("the data is corrupt", client.call("GET", key(500)));
+            client.succeed("REPAIR");
+            assertEquals(awaitRepair(client), client.call("DBSIZE"));
+        }
+    }
+
+    @Test
+    void pointsToAReplicaThatHasDisconnected() throws IOException {
+        fillAndCorrupt();
+        try (RunningServer server = RunningServer.start(options());
+                RespClient client = new RespClient(server.port())) {
+            assertError("the data is corrupt", client.call("GET", key(500)));
+            server.context().followed();
+            assertError("a replica that has disconnected", client.call("REPAIR"));
+        }
+    }
+
+    @Test
     void aCompactionThatFindsCorruptionIsAStorageFailureUntilTheRepair() throws IOException {
         try (RunningServer server = RunningServer.start(options());
                 RespClient client = new RespClient(server.port())) {
