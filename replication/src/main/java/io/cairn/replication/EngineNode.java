@@ -178,6 +178,17 @@ public final class EngineNode implements LocalNode {
         }
     }
 
+    /** Rewrites the file if it is corrupt, and returns whether it was intact. */
+    boolean scrub() throws IOException {
+        if (engine.wal() == null || QuorumFile.isIntact(directory)) {
+            return true;
+        }
+        synchronized (this) {
+            save(state);
+        }
+        return false;
+    }
+
     /** Records a clean shutdown. */
     synchronized void close() {
         isClosed = true;

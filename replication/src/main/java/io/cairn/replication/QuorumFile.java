@@ -3,10 +3,12 @@ package io.cairn.replication;
 import io.cairn.replication.quorum.VoterState;
 import io.cairn.wal.LocalFiles;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -64,6 +66,18 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
         } catch (IllegalArgumentException e) {
             throw new IOException(
                     "file " + file + " is corrupt: delete it, and the node will rejoin its primary or its replicas", e);
+        }
+    }
+
+    /** Whether the file on the disk is absent or passes its checksum. */
+    static boolean isIntact(Path directory) throws IOException {
+        try (InputStream in = LocalFiles.readUncached(directory.resolve(NAME))) {
+            parse(new String(in.readAllBytes(), StandardCharsets.ISO_8859_1));
+            return true;
+        } catch (NoSuchFileException e) {
+            return true;
+        } catch (IllegalArgumentException e) {
+            return false;
         }
     }
 

@@ -91,6 +91,7 @@ public final class Replication {
      */
     public void open() throws IOException {
         voter.restore(node.load());
+        engine.janitor().scrubber().include("quorum", node::scrub);
         node.refresh();
         if (!engine.isReplica()) {
             leader.inherit();

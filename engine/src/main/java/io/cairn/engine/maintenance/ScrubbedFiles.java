@@ -115,7 +115,8 @@ final class ScrubbedFiles {
         }
     }
 
-    private void rewrote(String name) {
+    /** Reports a corrupt file that has been rewritten. */
+    void rewrote(String name) {
         LOG.error("rewrote a corrupt file; no data is lost, but check the disk file={}", name);
         onRewrite.run();
     }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -49,6 +50,13 @@ public final class Scrubber {
             long verifiedBytes,
             long rewrittenFiles) {}
 
+    /** A small file outside the engine that a start needs, and whose content its owner still has. */
+    @FunctionalInterface
+    public interface StateFile {
+        /** Verifies the file, and rewrites it if it is corrupt. Returns whether it was intact. */
+        boolean scrub() throws IOException;
+    }
+
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
     private static final long IDLE_MILLIS = 1000;
 
@@ -61,6 +69,7 @@ public final class Scrubber {
     private final AtomicBoolean isRequested = new AtomicBoolean();
     private final AtomicLong verifiedBytes = new AtomicLong();
     private final AtomicLong rewrittenFiles = new AtomicLong();
+    private final Map<String, StateFile> stateFiles = new ConcurrentHashMap<>();
     private volatile Settings settings = new Settings(0, Long.MAX_VALUE);
     private volatile @Nullable ScrubbedFiles files;
     private volatile ScrubState state = ScrubState.initial("");
@@ -83,6 +92,11 @@ public final class Scrubber {
     /** Replaces the schedule. */
     public void settings(Settings next) {
         settings = next;
+    }
+
+    /** Adds a file that is verified at the start of each scrub. */
+    public void include(String name, StateFile file) {
+        stateFiles.put(name, file);
     }
 
     /** Starts a scrub within a second. Returns false if one is already in progress. */
@@ -130,6 +144,11 @@ public final class Scrubber {
             LOG.info("scrub started bytes={}", current.totalBytes());
             state = state.started(clock.wallMillis());
             current.verifyMetadata();
+            for (Map.Entry<String, StateFile> file : stateFiles.entrySet()) {
+                if (!file.getValue().scrub()) {
+                    current.rewrote(file.getKey());
+                }
+            }
         }
         if (state.isInProgress()) {
             isRequested.set(false);

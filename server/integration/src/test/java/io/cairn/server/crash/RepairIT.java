@@ -291,6 +291,47 @@ final class RepairIT {
                         && field(client, "backup_in_progress").equals("0"));
     }
 
+    private void corruptAndScrub(RespClient client, String name) throws IOException {
+        Path file = data().resolve(name);
+        Await.await(name + " exists", () -> Files.exists(file));
+        // The server may replace the file by itself before the scrub reads it.
+        Await.await("a scrub rewrites " + name, () -> {
+            try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
+                bytes.write('?');
+            }
+            scrub(client);
+            return !field(client, "scrub_rewritten_files").equals("0");
+        });
+        Await.await(name + " is intact", () -> !Files.readString(file).startsWith("?"));
+    }
+
+    @Test
+    void scrubRewritesTheClusterConfiguration() throws IOException {
+        String id;
+        try (RunningServer server = RunningServer.clusterNode(options());
+                RespClient client = new RespClient(server.port())) {
+            id = client.text("CLUSTER", "MYID");
+            corruptAndScrub(client, "nodes.conf");
+        }
+        try (RunningServer server = RunningServer.clusterNode(options());
+                RespClient client = new RespClient(server.port())) {
+            assertEquals(id, client.text("CLUSTER", "MYID"));
+        }
+    }
+
+    @Test
+    void scrubRewritesTheQuorumState() throws IOException {
+        try (RunningServer server = RunningServer.start(options("--min-replicas-to-ack", "1"));
+                RespClient client = new RespClient(server.port());
+                RunningServer replica =
+                        RunningServer.start("--min-replicas-to-ack", "1", "--replicaof", "127.0.0.1 " + server.port());
+                RespClient reader = new RespClient(replica.port())) {
+            Await.await("a write is accepted", () -> !(client.call("SET", "k", "v") instanceof RespClient.Failure));
+            Await.awaitInSync(client, reader);
+            corruptAndScrub(client, "quorum");
+        }
+    }
+
     @Test
     void repairsAClusterNode() throws IOException {
         try (RunningServer server = RunningServer.clusterNode(options());

@@ -123,6 +123,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         Path path = directives.nodesFile();
         configuration.note(Directives.REPLICAOF, ""); // Earlier versions wrote it to a replica's config file.
         file = new NodesFile(path);
+        engine.janitor().scrubber().include(path.toString(), file::scrub);
         network = new BusNetwork(
                 () -> configuration.number(ClusterDirectives.LINK_LIMIT),
                 new SourceAddress(() -> configuration.text(Directives.SOURCE_ADDRESS)),

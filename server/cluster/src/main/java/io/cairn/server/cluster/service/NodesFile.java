@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +34,10 @@ final class NodesFile implements AutoCloseable {
     private final FileChannel lock;
     private final Thread writer = Threads.daemon("nodes-file", this::write);
     private final LatestText latest; // Confined to the writer thread once that has started.
+    private final Object replacing = new Object();
+    private byte @Nullable [] shown; // The content of the file itself; guarded by replacing.
     private @Nullable String next; // This field and the following ones are guarded by this.
+    private @Nullable String newest;
     private boolean isToSync;
     private boolean isToShow;
     private List<Runnable> saved = new ArrayList<>();
@@ -100,10 +104,27 @@ final class NodesFile implements AutoCloseable {
 
     private synchronized void add(String text, boolean syncs, boolean shows, Runnable done) {
         next = text;
+        newest = text;
         isToSync |= syncs;
         isToShow |= shows;
         saved.add(done);
         notifyAll();
+    }
+
+    /**
+     * Compares the file on the disk with what was last written to it, because it has no checksum, and queues a rewrite
+     * if they differ. Returns whether it was intact.
+     */
+    boolean scrub() throws IOException {
+        synchronized (replacing) {
+            if (shown == null || LocalFiles.hasContent(path, shown)) {
+                return true;
+            }
+        }
+        synchronized (this) {
+            save(Objects.requireNonNull(newest), true, () -> {});
+        }
+        return false;
     }
 
     private void write() {
@@ -186,9 +207,13 @@ final class NodesFile implements AutoCloseable {
 
     private void replace(String text) throws IOException {
         Path unfinished = path.resolveSibling(path.getFileName() + ".tmp");
-        LocalFiles.write(unfinished, text.getBytes(StandardCharsets.UTF_8));
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        LocalFiles.write(unfinished, bytes);
         latest.leave();
-        LocalFiles.rename(unfinished, path);
+        synchronized (replacing) {
+            LocalFiles.rename(unfinished, path);
+            shown = bytes;
+        }
     }
 
     /** Completes pending writes and releases the lock. */
