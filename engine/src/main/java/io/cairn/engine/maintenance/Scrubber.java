@@ -79,6 +79,7 @@ public final class Scrubber {
     private @Nullable ScrubState saved;
     private @Nullable Queue<String> remaining;
     private long openedMillis; // monotonic, like the next field
+    private boolean isMetadataDue;
     private long verifiedMillis;
     private long lastBytes;
     private long minBytesPerSecond;
@@ -143,12 +144,16 @@ public final class Scrubber {
         if (!state.isInProgress() && (isRequested.get() || isDue() && current.totalBytes() > 0)) {
             LOG.info("scrub started bytes={}", current.totalBytes());
             state = state.started(clock.wallMillis());
+            isMetadataDue = true;
+        }
+        if (isMetadataDue) {
             current.verifyMetadata();
             for (Map.Entry<String, StateFile> file : stateFiles.entrySet()) {
                 if (!file.getValue().scrub()) {
                     current.rewrote(file.getKey());
                 }
             }
+            isMetadataDue = false; // only now, so that the next call repeats a pass that has failed
         }
         if (state.isInProgress()) {
             isRequested.set(false);
