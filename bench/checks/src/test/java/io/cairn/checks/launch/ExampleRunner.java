@@ -46,6 +46,8 @@ final class ExampleRunner implements AutoCloseable {
             "it needs Kubernetes, and ChartIT covers it",
             "EmbeddedCairn",
             "it is Java, and ExampleIT covers it",
+            "^(\\$ )?redis-cli repair",
+            "it needs a corrupt store, and RepairIT covers it",
             "archive-command",
             "it would upload to remote storage",
             "bin/cairn[- ]cluster(?! create)",
