@@ -2,13 +2,9 @@ package io.cairn.replication.quorum;
 
 import java.io.UncheckedIOException;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,28 +14,29 @@ import org.slf4j.LoggerFactory;
  * The protocol on a node in the primary role. It wins an epoch through a {@link Candidacy}, decides on the
  * membership and commits offsets.
  *
- * <pre>
- *   from      event                                                  to
- *   STOPPED   {@link #start}: N is 0, the node is in no group, or it
- *             still holds its epoch and has its whole WAL            LEADING
- *   STOPPED   {@link #start} otherwise                               ELECTING
- *   ELECTING  the election is won, or {@link #force} overrides it    LEADING
- *   ELECTING  a member is ahead                                      FETCHING
- *   FETCHING  {@link #fetched}                                       ELECTING
- *   LEADING   a later epoch was promised, or the WAL proves short    ELECTING
- *   LEADING   in no group, and a member of its former group greets   ELECTING
- *   any       {@link #stop}                                          STOPPED
- * </pre>
+ * <p>Each state is a {@link LeaderState}. This class passes the events to the current one, and publishes the outcome.
  *
- * <p>A primary that starts in no group with N above 0 may have lost its data directory. It serves nothing until it
- * either finds its former group, or founds one with a replica that is in no group either.
+ * <pre>
+ *   from       event                                                 to
+ *   Stopped    {@link #start} in no group, or with N at 0                     Ungrouped
+ *   Stopped    {@link #start} with its own epoch and its whole WAL            Leading
+ *   Stopped    {@link #start} otherwise                                       Electing
+ *   Ungrouped  N is above 0, and no group can have its data          Leading
+ *   Ungrouped  a member of its former group greets                   Electing
+ *   Electing   the election is won, or {@link #force} overrides it            Leading, or Ungrouped with N at 0
+ *   Electing   a member is ahead                                     Fetching
+ *   Fetching   {@link #fetched}                                               Electing
+ *   Leading    a later epoch was promised, or the WAL proves short   Electing
+ *   Leading    N becomes 0                                           Ungrouped
+ *   any        {@link #stop}                                                  Stopped
+ * </pre>
  *
  * <p>Methods may block while the node's state is stored, which happens only if the epoch or the membership changes.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Leader {
-    /** The phases of a primary. */
+    /** The phases of a primary, as others see them. It feeds replicas only while it is {@code LEADING}. */
     public enum Phase {
         STOPPED,
         ELECTING,
@@ -96,51 +93,23 @@ public final class Leader {
      *
      * @param isAvailable whether enough replicas are present to commit a new write
      * @param awaited the members that an election, a commit or a change of the membership is waiting for
-     * @param missedInFailover the absent members, if the others could not elect a successor without them
      */
-    public record Status(Phase phase, boolean isAvailable, Set<String> awaited, Set<String> missedInFailover) {}
+    public record Status(Phase phase, boolean isAvailable, Set<String> awaited) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(Leader.class);
 
-    /** How long a primary lets another candidate proceed before it takes a later epoch. */
-    private static final long OUTBID_MILLIS = 1000;
-
-    /** How long an override waits for a node that is known to be running, but is not connected. */
-    private static final long DONOR_MILLIS = 5000;
-
-    /** How long an election waits before a warning. Every promotion waits for a moment. */
-    private static final long WARNING_MILLIS = 5000;
-
     private final Voter voter;
-    private final Host host;
-    private final Followers followers = new Followers();
-    private final Reconfiguration reconfiguration = new Reconfiguration(followers);
-    private final Set<String> greeted = new HashSet<>(); // the nodes heard from before the first commit
-    private final Map<String, Report> outbidders = new HashMap<>();
-
-    private volatile Status status = new Status(Phase.STOPPED, false, Set.of(), Set.of());
-    private volatile @Nullable Report announcement;
-    private volatile boolean hasCompleteWal;
-    private Phase phase = Phase.STOPPED;
-    private int configuredAcks;
-    private int
-            inheritedAcks; // the group's N, which a lower configured one replaces only after a commit or an override
-    private int acks; // the higher of the two
-    private boolean isForced;
-    private long donorDeadlineMillis;
-    private @Nullable HandshakeReports contacts; // while this node is a candidate
-    private @Nullable Membership membership; // while leading with N > 0
-    private Set<String> missing = Set.of();
-    private long warningDueMillis = Long.MAX_VALUE;
-    private Epoch outbidBy = Epoch.NONE;
-    private long outbidMillis;
-    private long unconfirmedStart = -1; // the offset at which this node resumed its epoch, until the first commit
+    private final LeaderContext context;
+    private LeaderState state = new Stopped();
     private boolean cannotSave;
+
+    private volatile Status status = new Status(Phase.STOPPED, false, Set.of());
+    private volatile boolean hasCompleteWal;
 
     /** Creates a leader that is stopped. */
     public Leader(Voter voter, Host host) {
         this.voter = voter;
-        this.host = host;
+        this.context = new LeaderContext(voter, host);
     }
 
     // ---- state
@@ -155,7 +124,7 @@ public final class Leader {
      * all bytes that were logged before this call. It does not block.
      */
     public @Nullable Report announcement() {
-        return announcement;
+        return context.announcement;
     }
 
     /** Whether the WAL is known to hold every committed write. It does not block. */
@@ -165,20 +134,20 @@ public final class Leader {
 
     /** The current phase. Unlike {@link #status}, this waits for a transition that is in progress. */
     public synchronized Phase phase() {
-        return phase;
+        return state.phase();
     }
 
     /** Whether a replica counts, and otherwise why not. */
     public synchronized Eligibility eligibility(Follower follower) {
-        Membership now = membership;
+        Membership now = state.membership();
         Report report = follower.report();
         if (report.eligibility() != Eligibility.ELIGIBLE) {
             return report.eligibility();
         }
-        if (report.node().equals(voter.node().id()) || followers.isSuperseded(follower)) {
+        if (report.node().equals(context.id()) || context.followers.isSuperseded(follower)) {
             return Eligibility.DUPLICATE;
         }
-        if (isFenced(follower)) {
+        if (context.isFenced(report, now)) {
             return Eligibility.FENCED;
         }
         if (now == null
@@ -186,19 +155,21 @@ public final class Leader {
                 || !now.current().members().contains(report.node())) {
             return Eligibility.CATCHING_UP;
         }
-        return isSilent(follower) ? Eligibility.SILENT : Eligibility.ELIGIBLE;
+        return context.isSilent(follower) ? Eligibility.SILENT : Eligibility.ELIGIBLE;
     }
 
     // ---- role and configuration
 
     /** Sets N. Lowering it overrides an election, like {@link #force}. */
     public synchronized void require(int replicas) {
-        boolean lowers = replicas < configuredAcks;
-        configuredAcks = replicas;
-        if (lowers && (contacts != null || replicas == 0 && !outbidders.isEmpty())) {
-            override();
+        boolean lowers = replicas < context.configuredAcks();
+        context.configuredAcks(replicas);
+        if (!lowers) {
+            context.applyAcks();
+        } else if (state.isOverriddenBy(replicas)) {
+            enter(state.override());
         } else {
-            inherit(lowers ? 0 : inheritedAcks);
+            context.inherit(0);
         }
         step();
     }
@@ -210,25 +181,12 @@ public final class Leader {
      * @return false if this node is not a primary that is waiting for other nodes
      */
     public synchronized boolean force() {
-        if (phase == Phase.STOPPED || status.isAvailable() && contacts == null && membership != null || acks == 0) {
+        if (state instanceof Stopped || (state instanceof Leading && status.isAvailable()) || context.acks() == 0) {
             return false;
         }
-        override();
+        enter(state.override());
         step();
         return true;
-    }
-
-    private void override() {
-        if (contacts == null && membership != null) {
-            stand(outbidders.values());
-        }
-        if (contacts == null) {
-            hasCompleteWal = true; // it is in no group, and founds one
-        } else {
-            isForced = true;
-            donorDeadlineMillis = host.millis() + DONOR_MILLIS;
-        }
-        inherit(contacts == null ? 0 : Math.max(1, acks)); // clients wait until the writes have been fetched
     }
 
     /** Applies the stored N of a primary before it starts, so that background work does not write meanwhile. */
@@ -237,24 +195,17 @@ public final class Leader {
         Membership stored = own.membership();
         boolean isAlone = stored != null
                 && !own.mayHaveLostTail()
-                && absent(stored, Set.of()).isEmpty();
-        inherit(
-                !own.isSynchronous() || isAlone
-                        ? 0
-                        : stored == null ? 1 : stored.current().acks());
-    }
-
-    private void inherit(int replicas) {
-        inheritedAcks = replicas;
-        if (acks != Math.max(configuredAcks, inheritedAcks)) {
-            acks = Math.max(configuredAcks, inheritedAcks);
-            host.required(acks);
+                && context.absent(stored, Set.of()).isEmpty();
+        if (!own.isSynchronous() || isAlone) {
+            context.inherit(0);
+        } else {
+            context.inherit(stored == null ? 1 : stored.current().acks());
         }
     }
 
     /** Makes this node part of a cluster, which tells whether a node was forgotten or has moved to another shard. */
     public synchronized void departed(Predicate<String> hasLeftShard) {
-        reconfiguration.departed(hasLeftShard);
+        context.reconfiguration.departed(hasLeftShard);
         voter.departed(hasLeftShard);
     }
 
@@ -268,13 +219,14 @@ public final class Leader {
         Report own = voter.report();
         Epoch epoch = own.adopted();
         boolean holdsEpoch = epoch.node().equals(own.node()) && epoch.equals(own.fence());
-        if (!own.isSynchronous() || (holdsEpoch && !own.mayHaveLostTail())) {
-            enter(Phase.LEADING, null);
-            unconfirmedStart = own.offset();
-            resume(own);
-            warnOfLowerAcks();
+        if (!own.isSynchronous()) {
+            enter(new Ungrouped(context, context.acks() == 0));
+        } else if (holdsEpoch && !own.mayHaveLostTail()) {
+            Membership membership = Objects.requireNonNull(own.membership());
+            context.warnOfLowerAcks(membership);
+            enter(new Leading(context, membership, own.offset()));
         } else {
-            stand(List.of());
+            enter(new Electing(context, List.of()));
         }
         step();
     }
@@ -283,7 +235,9 @@ public final class Leader {
     public synchronized void start(Epoch epoch, Collection<Report> reports) {
         if (voter.report().isSynchronous()) {
             inherit();
-            stand(reports).candidacy().resume(epoch);
+            Electing election = new Electing(context, reports);
+            election.candidacy().resume(epoch);
+            enter(election);
             step();
         } else {
             start();
@@ -293,18 +247,18 @@ public final class Leader {
     /** Called when the node is promoted as by {@link #force}, with the reports of the members that are reachable. */
     public synchronized void startByForce(Collection<Report> reports) {
         if (voter.report().isSynchronous()) {
-            stand(reports);
+            enter(new Electing(context, reports));
         } else {
             start();
         }
-        override();
+        enter(state.override());
         step();
     }
 
     /** Called before the node becomes a replica or shuts down. Nothing is committed after it returns. */
     public synchronized void stop() {
-        enter(Phase.STOPPED, null);
-        inherit(0);
+        enter(new Stopped());
+        context.inherit(0);
         publish();
     }
 
@@ -317,84 +271,34 @@ public final class Leader {
 
     /** Handles a replica's greeting and returns the reply, or null if this node is not in the primary role. */
     public synchronized @Nullable Greeting greet(Greeting greeting, Address address) {
-        if (phase == Phase.STOPPED) {
+        if (state instanceof Stopped) {
             return null;
         }
         Report other = greeting.report();
         Greeting own = voter.greeting(Greeting.Role.DUPLICATE);
         boolean isSelf = other.node().equals(own.report().node());
         boolean isOwnCopy = isSelf
-                && membership != null
+                && state instanceof Leading
                 && !greeting.run().isEmpty()
                 && !greeting.run().equals(own.run());
         if (greeting.role() != Greeting.Role.FETCHING
-                && (isOwnCopy || followers.isCopy(other.node(), greeting.run()))) {
+                && (isOwnCopy || context.followers.isCopy(other.node(), greeting.run()))) {
             return own;
         }
         if (greeting.role() != Greeting.Role.FETCHING && !isSelf) {
-            if (phase == Phase.LEADING && other.isSynchronous()) {
-                examine(greeting);
-            }
-            if (contacts != null) {
-                contacts.add(other, greeting.run(), address);
+            if (enter(state.greeted(greeting, address))) {
+                enter(state.greeted(greeting, address));
             }
             step();
         }
-        return voter.greeting(
-                phase == Phase.LEADING && hasCompleteWal ? Greeting.Role.PRIMARY : Greeting.Role.CANDIDATE);
-    }
-
-    /** Looks for signs that this node's WAL is not the one that the replica's group relies on. */
-    private void examine(Greeting greeting) {
-        Report other = greeting.report();
-        String group = Objects.requireNonNull(other.group());
-        Membership now = membership;
-        if (now == null) {
-            if (!hasCompleteWal && belongsTo(greeting)) {
-                LOG.warn(
-                        "this primary is in no group and recovers the data of its replica's group replica={}",
-                        other.node());
-                enter(Phase.ELECTING, new HandshakeReports(voter, group));
-            }
-        } else if (group.equals(voter.state().group())) {
-            boolean isFirst = unconfirmedStart >= 0 && greeted.add(other.node());
-            Membership theirs = other.membership();
-            boolean isSameEpoch = theirs != null && theirs.epoch().equals(now.epoch());
-            boolean hasMore =
-                    (isFirst && other.offset() > unconfirmedStart) || (theirs != null && theirs.isNewerThan(now));
-            if (isSameEpoch && hasMore) {
-                LOG.warn(
-                        "a replica has writes that this primary has lost replica={} offset={}",
-                        other.node(),
-                        other.offset());
-                voter.loseTail(unconfirmedStart < 0 ? voter.node().offset() : unconfirmedStart);
-                stand(List.of());
-            } else {
-                noteFence(other, now);
-            }
-        }
-    }
-
-    /**
-     * Whether this node may take the data of a replica's group: it has been part of that history, or has nothing to
-     * lose. A replica that is pointed at an unrelated primary must not replace that primary's data.
-     */
-    private boolean belongsTo(Greeting greeting) {
-        Report other = greeting.report();
-        Membership theirs = other.membership();
-        LocalNode node = voter.node();
-        boolean isKnown = theirs == null ? other.fence().node().equals(node.id()) : theirs.contains(node.id());
-        // In a cluster, an empty primary is a new shard.
-        return isKnown
-                || Objects.equals(other.group(), voter.state().group())
-                || greeting.role() == Greeting.Role.RETURNING
-                || node.isEmpty() && node.shard() == null;
+        boolean serves = state.phase() == Phase.LEADING && state.hasCompleteWal();
+        return voter.greeting(serves ? Greeting.Role.PRIMARY : Greeting.Role.CANDIDATE);
     }
 
     /** Registers a replica that is about to be sent data, with its greeting. */
     public synchronized Follower attach(Greeting greeting) {
-        Follower follower = new Follower(greeting, host.millis());
-        followers.add(follower);
+        Follower follower = new Follower(greeting, context.host.millis());
+        context.followers.add(follower);
         return follower;
     }
 
@@ -408,10 +312,7 @@ public final class Leader {
     public synchronized void reported(Follower follower, Report report) {
         if (report.node().equals(follower.node())) {
             follower.report(report);
-            if (membership != null
-                    && Objects.equals(report.group(), voter.state().group())) {
-                noteFence(report, membership);
-            }
+            state.reported(report);
             step();
         }
     }
@@ -423,7 +324,7 @@ public final class Leader {
         if (isFirst || (!status.isAvailable() && !cannotSave)) {
             step();
         } else {
-            commit();
+            state.commit();
         }
     }
 
@@ -435,7 +336,7 @@ public final class Leader {
 
     /** Called when a replica's connection has been closed. */
     public synchronized void detach(Follower follower) {
-        followers.remove(follower);
+        context.followers.remove(follower);
         publish();
     }
 
@@ -445,89 +346,47 @@ public final class Leader {
      * @param copied the donor's report if the WAL is now a copy of its WAL, or null if the transfer failed
      */
     public synchronized void fetched(String donor, @Nullable Report copied) {
-        if (phase != Phase.FETCHING || contacts == null) {
-            return;
+        if (state instanceof Fetching fetching) {
+            enter(fetching.election());
+            fetching.election().fetched(donor, copied);
+            step();
         }
-        phase = Phase.ELECTING;
-        if (copied == null && isForced) {
-            LOG.warn(
-                    "cannot fetch from the most advanced replica, retrying; check masterauth and its address, or stop it"
-                            + " to give up its writes replica={}",
-                    donor);
-            contacts.unreachable(donor);
-            donorDeadlineMillis = host.millis() + DONOR_MILLIS;
-        } else {
-            contacts.remove(donor);
-        }
-        if (copied != null) {
-            voter.copied(copied);
-            contacts.add(copied, "", null);
-        }
-        step();
     }
 
     // ---- transitions
 
-    private void enter(Phase next, @Nullable HandshakeReports running) {
-        if (phase == Phase.LEADING && next == Phase.ELECTING) {
-            host.disconnectReplicas("this primary needs a new epoch");
+    /** Makes a state the current one, and returns whether it is a new one. */
+    @SuppressWarnings("ReferenceEquality") // states have an identity
+    private boolean enter(LeaderState next) {
+        LeaderState former = state;
+        if (next == former) {
+            return false;
         }
-        phase = next;
-        contacts = running;
-        membership = null;
-        announcement = null;
-        hasCompleteWal = false;
-        isForced = false;
-        missing = Set.of();
-        warningDueMillis = Long.MAX_VALUE;
-        outbidBy = Epoch.NONE;
-        unconfirmedStart = -1;
-        outbidders.clear();
-        greeted.clear();
-        followers.clear();
-        reconfiguration.reset();
-    }
-
-    private HandshakeReports stand(Collection<Report> reports) {
-        HandshakeReports next =
-                new HandshakeReports(voter, Objects.requireNonNull(voter.state().group()));
-        reports.forEach(report -> next.add(report, "", null));
-        next.candidacy().outbid(outbidBy);
-        enter(Phase.ELECTING, next);
-        return next;
-    }
-
-    private void resume(Report own) {
-        hasCompleteWal = own.isSynchronous() ? !own.mayHaveLostTail() : acks == 0;
-        membership = own.isSynchronous() ? own.membership() : null;
-        announcement = own.membership() == null ? null : own;
-    }
-
-    private void dropCopies() {
-        Set<String> copied = followers.resolveRivals(this::isSilent);
-        if (!copied.isEmpty()) {
-            LOG.warn("two running replicas have the same node ID; only the first one counts nodes={}", copied);
-            host.disconnectReplicas("a replica is a copy of another one");
+        boolean hasFed = former.phase() == Phase.LEADING;
+        boolean feeds = next.phase() == Phase.LEADING;
+        if (hasFed && !feeds && next.phase() != Phase.STOPPED) {
+            context.host.disconnectReplicas("this primary needs a new epoch");
         }
-    }
-
-    private void noteFence(Report report, Membership now) {
-        if (report.fence().isAfter(now.epoch())) {
-            outbidMillis = outbidders.isEmpty() ? host.millis() : outbidMillis;
-            outbidders.put(report.node(), report);
-            outbidBy = outbidBy.max(report.fence());
+        state = next;
+        hasCompleteWal = next.hasCompleteWal();
+        if (!hasFed || !feeds) {
+            Report own = voter.report();
+            context.announcement = feeds && own.membership() != null ? own : null;
+            context.followers.clear();
+            context.reconfiguration.reset();
         }
+        if (feeds && former instanceof Electing election && election.isForced()) {
+            context.inherit(0);
+        }
+        return true;
     }
 
     private void step() {
         try {
-            if (phase == Phase.ELECTING && contacts != null) {
-                elect(contacts);
-            }
-            if (phase == Phase.LEADING) {
-                dropCopies();
-                lead();
-            }
+            boolean hasChanged;
+            do {
+                hasChanged = enter(state.step());
+            } while (hasChanged);
             cannotSave = false;
         } catch (UncheckedIOException e) {
             if (!cannotSave) {
@@ -536,277 +395,23 @@ public final class Leader {
             cannotSave = true;
         }
         publish();
-        commit();
+        state.commit();
         confirmProbe();
     }
 
-    private void elect(HandshakeReports running) {
-        Election election = running.candidacy().advance();
-        Epoch epoch = Objects.requireNonNull(running.candidacy().epoch());
-        if (isForced) {
-            electByForce(running, epoch);
-            return;
-        }
-        Membership newest = election.membership();
-        boolean hasFencedAnother = running.candidacy().hasFencedAnother();
-        hasCompleteWal = election.step() == Election.Step.LEAD && (!election.isBestEffort() || hasFencedAnother);
-        if (election.step() == Election.Step.FETCH) {
-            fetch(running, election.mostAdvanced());
-        } else if (hasCompleteWal && newest != null && hasFencedAnother) {
-            if (election.isBestEffort()) {
-                LOG.warn(
-                        "too few members are known to have their whole WAL, continuing with the most advanced one;"
-                                + " acknowledged writes may be lost membership={}",
-                        newest);
-            }
-            win(running, newest.in(epoch));
-        } else {
-            Set<String> awaited = hasCompleteWal && newest != null ? absent(newest, Set.of()) : election.missing();
-            if (!awaited.equals(missing)) {
-                LOG.info("waiting for members before accepting writes epoch={} missing={}", epoch, awaited);
-                warningDueMillis = Math.min(warningDueMillis, host.millis() + WARNING_MILLIS);
-            }
-            if (host.millis() >= warningDueMillis) {
-                warningDueMillis = Long.MAX_VALUE;
-                LOG.warn(
-                        "this primary accepts no writes until it hears from more members; if they are gone for good, run"
-                                + " QUORUM FORCE epoch={} missing={}",
-                        epoch,
-                        awaited);
-            }
-            missing = awaited;
-        }
-    }
-
-    private void electByForce(HandshakeReports running, Epoch epoch) {
-        boolean mayWait = host.millis() < donorDeadlineMillis;
-        Report donor = running.ahead(report -> mayWait || running.addressOf(report) != null);
-        if (donor != null) {
-            fetch(running, donor);
-            return;
-        }
-        if (mayWait && running.hasOutdatedReport()) {
-            return;
-        }
-        LOG.warn(
-                "becoming the primary without an election; writes that only absent members have are lost epoch={} acks={} membership={}",
-                epoch,
-                configuredAcks,
-                voter.state().membership());
-        win(running, new Membership(epoch, 1, alone(), null));
-        inherit(phase == Phase.LEADING ? 0 : inheritedAcks);
-    }
-
-    private Quorum alone() {
-        return new Quorum(configuredAcks, Set.of(voter.node().id()));
-    }
-
-    private void fetch(HandshakeReports running, Report donor) {
-        Address address = running.addressOf(donor);
-        missing = Set.of(donor.node());
-        if (address != null) {
-            LOG.warn(
-                    "fetching the end of the WAL from a replica replica={} epoch={} offset={} own_offset={}",
-                    donor.node(),
-                    donor.adopted(),
-                    donor.offset(),
-                    voter.node().offset());
-            if (!voter.state().mayHaveLostTail()) {
-                running.add(voter.report(), "", null); // this vote stays valid if a snapshot replaces the WAL
-            }
-            phase = Phase.FETCHING;
-            host.fetch(donor, address);
-        }
-    }
-
-    private void win(HandshakeReports running, Membership first) {
-        if (voter.lead(running.group(), first)) {
-            enter(Phase.LEADING, null);
-            resume(voter.report());
-            hasCompleteWal = true; // also if the membership is from a time with N at 0
-            warnOfLowerAcks();
-        }
-    }
-
-    private void warnOfLowerAcks() {
-        if (membership != null && configuredAcks < membership.current().acks()) {
-            LOG.warn(
-                    "min-replicas-to-ack on this node is lower than its group had, and takes effect once the replicas have confirmed this primary, or with QUORUM FORCE from={} to={}",
-                    membership.current().acks(),
-                    configuredAcks);
-        }
-    }
-
-    private void lead() {
-        Membership now = membership;
-        if (now == null) {
-            hasCompleteWal |= acks == 0 || !followers.nodes(Leader::canCofound).isEmpty();
-            if (acks > 0 && hasCompleteWal) {
-                found();
-            }
-            return;
-        }
-        noteFence(voter.report(), now);
-        if (acks == 0) {
-            change(new Membership(now.epoch(), now.version() + 1, alone(), null));
-        } else if (mustStandAgain(now)) {
-            elect(stand(List.of()));
-        } else {
-            Membership next = reconfiguration.next(now, acks, present(), host.absenceMillis(), host.millis());
-            if (!next.equals(now)) {
-                change(next);
-            }
-        }
-    }
-
-    private static boolean canCofound(Follower follower) {
-        Report report = follower.report();
-        return follower.isCaughtUp() && !report.isSynchronous() && report.eligibility() == Eligibility.ELIGIBLE;
-    }
-
-    /** Starts to wait for replicas. After a time with N at 0 it keeps its epoch, which overrules no other primary. */
-    private void found() {
-        unconfirmedStart = -1;
-        VoterState own = voter.state();
-        Membership last = own.membership();
-        change(
-                last != null
-                                && last.epoch().equals(own.fence())
-                                && own.fence().node().equals(voter.node().id())
-                        ? last.with(alone())
-                        : new Membership(own.fence().next(voter.node().id()), 0, alone(), null));
-    }
-
-    private void change(Membership next) {
-        String group = voter.state().group();
-        if (voter.lead(group == null ? voter.node().newId() : group, next)) {
-            resume(voter.report());
-            host.announce();
-        }
-    }
-
-    /** A primary that can still commit keeps its epoch until enough members are present to win the next one. */
-    private boolean mustStandAgain(Membership now) {
-        if (outbidders.isEmpty() || host.millis() - outbidMillis < OUTBID_MILLIS) {
-            return false;
-        }
-        Set<String> reachable = present();
-        reachable.addAll(outbidders.keySet());
-        return !isAvailable()
-                || now.quorums().stream()
-                        .allMatch(quorum -> quorum.count(reachable::contains) >= quorum.electionSize());
-    }
-
-    // ---- commits
-
-    private void commit() {
-        Membership now = membership;
-        if (now != null) {
-            // Until the membership has caught up with a higher N, its write quorum is too small.
-            long offset = followers.committed(now, acks, voter.acknowledgeable(now.epoch()));
-            if (offset >= 0) {
-                unconfirmedStart = -1;
-                greeted.clear();
-                host.committed(offset);
-                inherit(0);
-            }
-        } else if (isUnassigned()) {
-            long offset = voter.node().logged();
-            if (isUnassigned()) {
-                host.committed(offset);
-            } // checked after reading the offset, so it covers no key
-        }
-    }
-
-    /** A probe is confirmed like a write that has no bytes. */
     private void confirmProbe() {
-        long probe = host.pendingProbe(); // read before this node's fence
-        Membership now = membership;
-        if (probe > 0 && now != null) {
-            host.confirmed(followers.probed(now, acks, voter.acknowledgeable(now.epoch()) < 0 ? -1 : probe));
-        } else if (probe > 0 && isUnassigned()) {
-            host.confirmed(probe);
+        long probe = context.host.pendingProbe(); // read before this node's fence
+        if (probe > 0) {
+            state.confirm(probe);
         }
     }
 
     private void publish() {
-        boolean isAvailable = isAvailable();
-        Membership now = membership;
-        boolean waits = now != null && (!isAvailable || now.previous() != null);
-        status = new Status(
-                phase, isAvailable, now != null && waits ? absent(now, usable()) : missing, missedInFailover());
-        host.available(isAvailable);
-        boolean isInDoubt =
-                !hasCompleteWal && !isUnassigned() || acks > 0 && configuredAcks == 0 && unconfirmedStart >= 0;
-        if (phase != Phase.STOPPED && isInDoubt && acks > 0) {
-            host.holdReads();
+        hasCompleteWal = state.hasCompleteWal();
+        status = new Status(state.phase(), state.isAvailable(), state.awaited());
+        context.host.available(status.isAvailable());
+        if (state.holdsReads() && context.acks() > 0) {
+            context.host.holdReads();
         }
-    }
-
-    /** A new cluster node must accept the functions of the cluster before it can have a replica. */
-    private boolean isUnassigned() {
-        return phase == Phase.LEADING && membership == null && acks > 0 && host.isUnassigned();
-    }
-
-    private Set<String> missedInFailover() {
-        Membership now = membership;
-        if (now == null) {
-            return Set.of();
-        }
-        Set<String> replicas = followers.nodes(
-                follower -> !isSilent(follower) && !follower.report().mayHaveLostTail());
-        boolean canElect =
-                now.quorums().stream().allMatch(quorum -> quorum.count(replicas::contains) >= quorum.electionSize());
-        return canElect ? Set.of() : absent(now, replicas);
-    }
-
-    /** Replicas that are about to join count here, so that writes wait for them rather than being refused. */
-    private boolean isAvailable() {
-        if (isUnassigned()) {
-            return true;
-        }
-        Set<String> usable = usable();
-        Membership now = membership;
-        if (phase != Phase.LEADING || usable.size() <= Math.max(1, acks)) {
-            return false;
-        }
-        return now == null
-                || (voter.state().fence().equals(now.epoch()) && reconfiguration.isAcceptedBy(now, usable, present()));
-    }
-
-    private Set<String> absent(Membership of, Set<String> nodes) {
-        Set<String> absent = new TreeSet<>();
-        of.quorums().forEach(quorum -> absent.addAll(quorum.members()));
-        absent.removeAll(nodes);
-        absent.remove(voter.node().id());
-        return absent;
-    }
-
-    /** This node, and the replicas that are connected and not silent. */
-    private Set<String> present() {
-        Set<String> nodes = followers.nodes(follower -> !isSilent(follower));
-        nodes.add(voter.node().id());
-        return nodes;
-    }
-
-    /** This node, and the replicas that can be expected to acknowledge a new write. */
-    private Set<String> usable() {
-        Set<String> nodes = followers.nodes(follower -> follower.isCaughtUp()
-                && follower.report().eligibility() == Eligibility.ELIGIBLE
-                && !isFenced(follower)
-                && !isSilent(follower));
-        nodes.add(voter.node().id());
-        return nodes;
-    }
-
-    private boolean isFenced(Follower follower) {
-        Report report = follower.report();
-        return membership != null
-                && Objects.equals(report.group(), voter.state().group())
-                && report.fence().isAfter(membership.epoch());
-    }
-
-    private boolean isSilent(Follower follower) {
-        return host.millis() - follower.heardMillis() > host.silenceMillis();
     }
 }

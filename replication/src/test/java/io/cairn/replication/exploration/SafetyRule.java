@@ -29,7 +29,7 @@ enum SafetyRule {
     ELECT_ONLY_WITH_INTACT_TAILS(Scenario.POWER_LOSS, "Election", "if (!report.mayHaveLostTail())", "if (true)"),
     ELECT_ONLY_AFTER_THE_FETCH(
             Scenario.FAILOVER, "Election", "best.isAheadOf(own) ? Step.FETCH : Step.LEAD", "Step.LEAD"),
-    ELECT_ONLY_WITH_ANOTHER_NODE(Scenario.JOIN, "Leader", "running.candidacy().hasFencedAnother()", "true"),
+    ELECT_ONLY_WITH_ANOTHER_NODE(Scenario.JOIN, "Electing", "candidacy().hasFencedAnother()", "true"),
     ELECT_WITH_THE_NEWEST_MEMBERSHIP(Scenario.FOURTH_NODE, "Election", "known.isNewerThan(newest)", "newest == null"),
     COMPARE_EPOCHS_BEFORE_OFFSETS(
             Scenario.TWO_FAILOVERS_AND_WRITES, "Report", "adopted().isAfter(other.adopted())", "offset > other.offset"),
@@ -41,7 +41,8 @@ enum SafetyRule {
             "List.of(current)"),
     CHANGE_ENDS_WHEN_ADOPTED(
             Scenario.FOURTH_NODE, "Reconfiguration", "isAcceptedBy(now, adopters(now), present)", "true"),
-    FOUND_ONLY_WITH_EVIDENCE(Scenario.LOST_VOLUME, "Leader", "!followers.nodes(Leader::canCofound).isEmpty()", "true"),
+    FOUND_ONLY_WITH_EVIDENCE(
+            Scenario.LOST_VOLUME, "Ungrouped", "!context.followers.nodes(Ungrouped::canCofound).isEmpty()", "true"),
     ONE_PROCESS_PER_ID(Scenario.CLONE, "Followers", "all.stream().anyMatch(follower::isRivalOf)", "false");
 
     final Scenario scenario;

@@ -245,15 +245,6 @@ class LeaderTest {
     }
 
     @Test
-    void namesTheMemberThatAFailoverWouldNeed() {
-        start(1, "g 1:a 1:a/1/1:a,b,c - 0 -");
-        connect("b", 100);
-        assertEquals(Set.of("c"), leader.status().missedInFailover());
-        connect("c", 100);
-        assertEquals(Set.of(), leader.status().missedInFailover());
-    }
-
-    @Test
     void doesNotCountACopyOfARunningReplica() {
         start(1, "g 1:a 1:a/1/1:a,b - 0 -");
         Follower original = connect("b", "first", 50);
@@ -383,7 +374,7 @@ class LeaderTest {
 
     @Test
     void advisesAnOverrideOnlyAfterWaitingForMembers() {
-        Logger logger = (Logger) LoggerFactory.getLogger(Leader.class);
+        Logger logger = (Logger) LoggerFactory.getLogger(Electing.class);
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         LongSupplier warnings = () -> log.list.stream()
                 .filter(event -> event.getMessage().contains("QUORUM FORCE"))
