@@ -72,6 +72,7 @@ public final class Engine implements Closeable {
     private final Applier applier;
     private final StorageReopener reopener;
     private final Repair repair;
+    private final StorageWatch storageWatch;
 
     private Engine(DataDirectory data, EngineOptions options, EngineContext context, CommandExecutor executor) {
         this.executor = executor;
@@ -89,6 +90,7 @@ public final class Engine implements Closeable {
         this.janitor = new Janitor(data, active, evictor, context, options);
         this.reopener = new StorageReopener(active, replacer, options.clock());
         this.repair = new Repair(data, active, replacer, options.clock());
+        this.storageWatch = new StorageWatch(context, janitor::hasSpaceAsPrimary);
     }
 
     /**
@@ -164,6 +166,11 @@ public final class Engine implements Closeable {
     /** Returns the context from which batches are created. */
     public EngineContext context() {
         return context;
+    }
+
+    /** Returns the measure of whether the storage keeps up with the writes. */
+    public StorageWatch storageWatch() {
+        return storageWatch;
     }
 
     /** Returns the evictor, which enforces the memory limit of the memory engine. */

@@ -112,6 +112,15 @@ public final class EngineNode implements LocalNode {
         return engine.keyspace().state().allKeys() == 0;
     }
 
+    /** A commit in progress may be acknowledged by a replica before its keys are counted. */
+    @Override
+    public boolean isUnwritten() {
+        return engine.keyspace()
+                .betweenCommits(() -> isEmpty()
+                        && engine.context().changeCount() == 0
+                        && engine.keyspace().lagBytes() == 0);
+    }
+
     @Override
     public long offset() {
         return engine.offset();
@@ -132,15 +141,17 @@ public final class EngineNode implements LocalNode {
         if (engine.wal() == null) {
             return Eligibility.NO_WAL;
         }
+        Eligibility configured = settings.get().eligibility();
+        if (configured != Eligibility.ELIGIBLE) {
+            return configured; // unlike a fault, this removes the node from the membership
+        }
         if (engine.applier().stopped() != null) {
             return Eligibility.STOPPED;
         }
         if (engine.context().writeError() != null) {
             return Eligibility.CANNOT_WRITE;
         }
-        return engine.keyspace().divergence().first() != null
-                ? Eligibility.DIVERGED
-                : settings.get().eligibility();
+        return engine.keyspace().divergence().first() != null ? Eligibility.DIVERGED : Eligibility.ELIGIBLE;
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
+import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.replication.quorum.VoterState;
@@ -21,8 +22,12 @@ import io.cairn.replication.replica.TakeOverListener;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +42,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class Replication {
     private static final Logger LOG = LoggerFactory.getLogger(Replication.class);
+
+    /** The stall after which a replica is the last resort in a failover. A busy disk has shorter ones. */
+    private static final long POOR_STORAGE_MILLIS = 5_000;
+
+    /** The fault that a primary reports to Sentinel, which has a timeout of its own. */
+    private static final long GIVE_WAY_MILLIS = 500;
 
     private final Engine engine;
     private final ReplicaFeeds feeds;
@@ -162,10 +173,37 @@ public final class Replication {
     /** Whether a failover should prefer any other replica, which can fetch the writes that only this one has. */
     public boolean isLastResort() {
         long limitMillis = settings.get().maxApplyLagMillis();
-        return isCorrupt()
-                || limitMillis > 0
+        return hasPoorStorage()
+                || (limitMillis > 0
                         && promotionMillis() > limitMillis
-                        && voter.report().isSynchronous();
+                        && voter.report().isSynchronous());
+    }
+
+    /** Whether this node has a corrupt data file, or its storage would not take the writes of a primary. */
+    public boolean hasPoorStorage() {
+        return isCorrupt() || !engine.storageWatch().canLead(POOR_STORAGE_MILLIS);
+    }
+
+    /**
+     * Whether this is a primary that cannot write, while its replicas could accept writes without it. It may block if the
+     * storage hangs.
+     */
+    public boolean shouldGiveWay() {
+        if (engine.isReplica() || engine.storageWatch().faultMillis() < GIVE_WAY_MILLIS) {
+            return false;
+        }
+        List<ReplicaFeed> sound =
+                feeds.all().stream().filter(ReplicaFeed::canLead).toList();
+        Report own = voter.report();
+        Membership membership = own.membership();
+        if (!own.isSynchronous() || membership == null) {
+            return !sound.isEmpty();
+        }
+        return membership.canDoWith(sound.stream()
+                .map(ReplicaFeed::quorum)
+                .filter(replica -> replica != null && replica.eligibility() == Eligibility.ELIGIBLE)
+                .map(replica -> Objects.requireNonNull(replica).report().node())
+                .collect(Collectors.toSet()));
     }
 
     /** The limit on this primary's write rate. */
@@ -186,7 +224,7 @@ public final class Replication {
         if (!forceFullResync && current != null && current.isTo(host, port) && current.rejection() == null) {
             return false;
         }
-        begin(host, port, forceFullResync);
+        begin(host, port, forceFullResync, next -> {});
         return true;
     }
 
@@ -197,25 +235,21 @@ public final class Replication {
 
     /** Resumes replication after a restart. It does not force a full resync, so an unappliable stream stays halted. */
     public void resume(String host, int port) {
-        begin(host, port, false);
+        begin(host, port, false, ReplicaLink::resume);
     }
 
     /** Becomes a replica of one of this node's replicas, which is first asked to take over; see {@link Failover}. */
     void handOver(String host, int port, TakeOverListener successor) {
-        begin(host, port, false, successor);
+        begin(host, port, false, next -> next.askToTakeOver(successor));
     }
 
-    private void begin(String host, int port, boolean forceFullResync) {
-        begin(host, port, forceFullResync, null);
-    }
-
-    private void begin(String host, int port, boolean forceFullResync, @Nullable TakeOverListener successor) {
+    private void begin(String host, int port, boolean forceFullResync, Consumer<ReplicaLink> prepare) {
         engine.context().exclusively(() -> {
             leader.stop();
             stopLink();
             engine.follow();
             ReplicaLink next = new ReplicaLink(host, port, forceFullResync, context, voter, feeds::dropAll);
-            next.askToTakeOver(successor);
+            prepare.accept(next);
             link = next;
             LOG.info(
                     "replicating from primary={}:{} id={} offset={} applied={}",

@@ -27,6 +27,7 @@ final class Syncer {
     private final Listeners<LongConsumer> onDurable = new Listeners<>();
     private final LongAdder syncs = new LongAdder();
     private volatile boolean directoryDirty;
+    private volatile boolean isSyncing;
 
     Syncer(Directory directory, SegmentList segments, WalStatus status) {
         this.directory = directory;
@@ -36,6 +37,10 @@ final class Syncer {
 
     long syncs() {
         return syncs.sum();
+    }
+
+    boolean isSyncing() {
+        return isSyncing;
     }
 
     Subscription onDurable(LongConsumer listener) {
@@ -73,6 +78,7 @@ final class Syncer {
     private void syncAll() throws IOException {
         long target = status.end();
         Segment[] all = segments.all(); // read after end, so it covers all data up to target
+        isSyncing = true;
         try {
             if (directoryDirty) {
                 directoryDirty = false;
@@ -87,6 +93,8 @@ final class Syncer {
             // An Error or RuntimeException may be hiding a failed sync.
         } catch (IOException | RuntimeException | Error e) {
             throw status.fail(e);
+        } finally {
+            isSyncing = false;
         }
         status.durable(target);
         syncs.increment();

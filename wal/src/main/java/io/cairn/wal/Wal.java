@@ -227,6 +227,11 @@ public final class Wal implements Closeable {
         return syncer.syncs();
     }
 
+    /** Whether a sync is in progress. */
+    public boolean isSyncing() {
+        return syncer.isSyncing();
+    }
+
     // ---- appending
 
     /**

@@ -114,18 +114,13 @@ final class Shard implements AutoCloseable {
         return primaries + " -> " + awaitPrimary().name();
     }
 
-    /** Runs CLUSTER FAILOVER, and repeats it if it times out on a busy machine. */
+    /** Runs CLUSTER FAILOVER, unless the node is the primary already. */
     void promote(ServerProcess node) throws IOException, InterruptedException {
-        for (int attempt = 0; !awaitPrimary().equals(node); attempt++) {
-            if (attempt == 10) {
-                throw new IOException("CLUSTER FAILOVER does not promote node " + node.name());
+        if (!awaitPrimary().equals(node)) {
+            try (Jedis jedis = node.client()) {
+                jedis.clusterFailover();
             }
-            holds(() -> {
-                try (Jedis jedis = node.client()) {
-                    return jedis.clusterFailover().equals("OK");
-                }
-            });
-            within(TimeUnit.SECONDS.toNanos(10), () -> isPrimary(node));
+            await("CLUSTER FAILOVER to promote node " + node.name(), () -> isPrimary(node));
         }
     }
 

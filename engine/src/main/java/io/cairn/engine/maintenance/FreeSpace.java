@@ -65,6 +65,12 @@ final class FreeSpace {
         return Math.max(0, enough(minFreeBytes()) - usableBytes.getAsLong());
     }
 
+    /** Returns whether the last check found enough space for a primary, which needs more than a replica. */
+    boolean sufficesForPrimary() {
+        long usable = seenBytes;
+        return usable < 0 || usable >= enough(minFreeBytes);
+    }
+
     private static long enough(long min) {
         return min + min / 8;
     }

@@ -187,6 +187,11 @@ public final class Janitor {
         return space.usableBytes();
     }
 
+    /** Returns whether the free space at the last check would let this node accept writes as a primary. */
+    public boolean hasSpaceAsPrimary() {
+        return space.sufficesForPrimary();
+    }
+
     /** Returns the free disk space required to accept writes. */
     public long minFreeBytes() {
         return space.minFreeBytes();

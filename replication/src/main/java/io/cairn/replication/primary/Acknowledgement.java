@@ -12,14 +12,19 @@ import java.util.Locale;
  * @param synced the offset up to which it has also synced its WAL, or -1 if it does not report that
  * @param received the end of its WAL, or -1 if it does not report that
  * @param isCorrupt whether it has a corrupt data file
+ * @param canLead false if it reports that its storage would not take the writes of a primary
  */
-public record Acknowledgement(long applied, long synced, long received, boolean isCorrupt) {
+public record Acknowledgement(long applied, long synced, long received, boolean isCorrupt, boolean canLead) {
     private static final int OFFSET_AT = 2;
 
     /** Parses the arguments of the command, of which there are at least three. */
     public static Acknowledgement parse(byte[][] args) {
         return new Acknowledgement(
-                number(args[OFFSET_AT]), option(args, "fack"), option(args, "received"), option(args, "corrupt") == 1);
+                number(args[OFFSET_AT]),
+                option(args, "fack"),
+                option(args, "received"),
+                option(args, "corrupt") == 1,
+                option(args, "unwritable") != 1);
     }
 
     private static long option(byte[][] args, String name) {

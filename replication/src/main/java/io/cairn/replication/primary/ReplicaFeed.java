@@ -68,6 +68,7 @@ public final class ReplicaFeed {
     private volatile boolean hasReportedOffset; // whether the replica itself reported the acknowledged offset
     private volatile long received = -1;
     private volatile boolean isCorrupt;
+    private volatile boolean canLead; // according to its last acknowledgement
     private final ApplyLag applyLag = new ApplyLag();
     private volatile long lastReceivedMillis;
     private long sentPosition; // WAL position up to which data was queued for sending
@@ -128,6 +129,15 @@ public final class ReplicaFeed {
     /** How long the replica needs to apply the WAL up to its end on this node. */
     public ApplyLag.Estimate applyLag() {
         return applyLag.estimate();
+    }
+
+    /** Whether the replica is online and, as far as it tells, could be promoted and would then accept writes. */
+    public boolean canLead() {
+        FeedQuorum cairn = quorum();
+        return canLead
+                && state() == State.ONLINE
+                && !hello().backupFollower()
+                && (cairn == null || cairn.report().eligibility() == Eligibility.ELIGIBLE);
     }
 
     /** Whether the replica has reported a corrupt data file. */
@@ -278,6 +288,7 @@ public final class ReplicaFeed {
         long offset = ack.applied();
         onKeepalive(nowMillis);
         isCorrupt = ack.isCorrupt();
+        canLead = ack.canLead();
         hasReportedOffset = true;
         synced = Math.max(synced, ack.synced());
         if (offset > acknowledged) {

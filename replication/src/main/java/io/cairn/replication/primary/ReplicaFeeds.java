@@ -259,7 +259,7 @@ public final class ReplicaFeeds {
         boolean isOther = hello.greeting() == null; // it cannot tell by itself whether its data is worth keeping
         boolean mayServe = switch (primary.status().phase()) {
             case STOPPED -> true;
-            case FETCHING -> false;
+            case FETCHING, DISPUTED -> false;
             case ELECTING -> isOther && primary.hasCompleteWal();
             case LEADING -> primary.hasCompleteWal() || !isOther || resync.partial() || offset <= 1;
         };
@@ -582,7 +582,9 @@ public final class ReplicaFeeds {
     }
 
     private void ping(long now, long periodMillis) {
-        if (now - pingedMillis >= periodMillis && !engine.isReplica() && !quiet && !feeds.isEmpty()) {
+        // After a failed append, a ping shows whether the fault lasts, also if no client writes.
+        boolean isDue = now - pingedMillis >= periodMillis || engine.keyspace().hasFailedAppend();
+        if (isDue && !engine.isReplica() && !quiet && !feeds.isEmpty()) {
             pingedMillis = now;
             log(PING);
         }

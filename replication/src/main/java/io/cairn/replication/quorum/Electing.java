@@ -82,6 +82,13 @@ final class Electing implements LeaderState {
 
     @Override
     public LeaderState step() {
+        Report own = context.voter.report();
+        if (!isForced && mayHaveSuccessor(own)) {
+            if (own.mayHaveLostTail()) {
+                context.voter.stand(contacts.group(), Epoch.NONE); // what it logs from now on is not what it has lost
+            }
+            return await(context.absent(Objects.requireNonNull(own.membership()), Set.of()));
+        }
         Election election = candidacy().advance();
         Epoch epoch = Objects.requireNonNull(candidacy().epoch());
         if (isForced) {
@@ -106,6 +113,22 @@ final class Electing implements LeaderState {
                     newest);
         }
         return win(newest.in(epoch));
+    }
+
+    /**
+     * Whether this node is the last primary that it knows of, and no replica has turned to it since. It chooses no epoch
+     * until one does, because its fence would depose a successor as soon as it became the replica of that. A node that is
+     * an election quorum by itself does not wait, so that it can serve reads.
+     */
+    private boolean mayHaveSuccessor(Report own) {
+        Membership membership = own.membership();
+        return membership != null
+                && membership.epoch().node().equals(own.node())
+                && contacts.group().equals(own.group())
+                && candidacy().epoch() == null
+                && candidacy().reports().isEmpty()
+                && (own.mayHaveLostTail()
+                        || membership.quorums().stream().anyMatch(quorum -> quorum.electionSize() > 1));
     }
 
     private LeaderState await(Set<String> members) {

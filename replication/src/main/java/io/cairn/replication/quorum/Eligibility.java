@@ -25,12 +25,19 @@ public enum Eligibility {
     UNSUPPORTED,
     /** Another connection has the same node ID. */
     DUPLICATE,
+    /** The cluster has forgotten the replica, or has yet to learn that it belongs to this shard. */
+    NOT_IN_SHARD,
     /** The replica is not a member yet, or has yet to adopt the epoch. */
     CATCHING_UP,
     /** The replica has promised a later epoch. */
     FENCED,
     /** The replica has sent nothing for {@code min-replicas-max-lag}. */
     SILENT;
+
+    /** Whether the replica reports a fault, as opposed to having been configured or asked not to count. */
+    public boolean isFault() {
+        return this == DIVERGED || this == STOPPED || this == CANNOT_WRITE;
+    }
 
     /** The name in INFO and in messages between nodes. */
     public String code() {

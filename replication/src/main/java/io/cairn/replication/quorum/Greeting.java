@@ -10,7 +10,7 @@ package io.cairn.replication.quorum;
 public record Greeting(Role role, Report report, String run) {
     /** What the sender is to the receiver. */
     public enum Role {
-        /** A replica that has seen that the receiver is in no group, but shares its replication history. */
+        /** A replica that has seen that the receiver is not in its group, but shares its history or has the address of its primary. */
         RETURNING,
         /** Any other replica. */
         REDIRECTED,

@@ -28,6 +28,10 @@ import org.slf4j.LoggerFactory;
  *   Fetching   {@link #fetched}                                               Electing
  *   Leading    a later epoch was promised, or the WAL proves short   Electing
  *   Leading    N becomes 0                                           Ungrouped
+ *   Leading    it has displaced another group, and has no writes     Electing, in that group
+ *   Leading    it has displaced another group, and has writes        Disputed
+ *   Disputed   the members of that group have left it                Leading
+ *   Disputed   {@link #force}                                                 Electing
  *   any        {@link #stop}                                                  Stopped
  * </pre>
  *
@@ -41,7 +45,8 @@ public final class Leader {
         STOPPED,
         ELECTING,
         FETCHING,
-        LEADING
+        LEADING,
+        DISPUTED
     }
 
     /** The leader's environment. It is called under the leader's monitor, and must neither block nor call back. */
@@ -146,6 +151,9 @@ public final class Leader {
         }
         if (report.node().equals(context.id()) || context.followers.isSuperseded(follower)) {
             return Eligibility.DUPLICATE;
+        }
+        if (context.isOutsider(report.node(), now)) {
+            return Eligibility.NOT_IN_SHARD;
         }
         if (context.isFenced(report, now)) {
             return Eligibility.FENCED;

@@ -125,6 +125,7 @@ final class LeaderContext {
         Set<String> nodes = followers.nodes(follower -> follower.isCaughtUp()
                 && follower.report().eligibility() == Eligibility.ELIGIBLE
                 && !isFenced(follower.report(), membership)
+                && !isOutsider(follower.node(), membership)
                 && !isSilent(follower));
         nodes.add(id());
         return nodes;
@@ -140,6 +141,11 @@ final class LeaderContext {
         return membership != null
                 && Objects.equals(report.group(), voter.state().group())
                 && report.fence().isAfter(membership.epoch());
+    }
+
+    /** Whether a node is not a member, and cannot become one because it is not in this shard. */
+    boolean isOutsider(String node, @Nullable Membership membership) {
+        return membership != null && !membership.contains(node) && reconfiguration.hasDeparted(node);
     }
 
     boolean isSilent(Follower follower) {

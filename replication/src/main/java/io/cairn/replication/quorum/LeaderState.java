@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Guarded by the leader's monitor.</i>
  */
-sealed interface LeaderState permits Stopped, Ungrouped, Electing, Fetching, Leading {
+sealed interface LeaderState permits Stopped, Ungrouped, Electing, Fetching, Leading, Disputed {
     Leader.Phase phase();
 
     /** Whether the WAL is known to hold every committed write. */

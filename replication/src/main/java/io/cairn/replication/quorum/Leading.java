@@ -118,14 +118,19 @@ final class Leading implements LeaderState {
     public LeaderState greeted(Greeting greeting, Address address) {
         Voter voter = context.voter;
         Report other = greeting.report();
+        // At a later greeting, the replica may have bytes that it has received from this node since the start.
+        boolean isFirst = unconfirmedStart >= 0 && greeted.add(other.node());
+        if (mayHaveDisplaced(other)) {
+            return giveWay(greeting);
+        }
         if (!other.isSynchronous()
                 || !Objects.equals(other.group(), voter.state().group())) {
             return this;
         }
-        boolean isFirst = unconfirmedStart >= 0 && greeted.add(other.node());
         Membership theirs = other.membership();
-        boolean hasMore =
-                (isFirst && other.offset() > unconfirmedStart) || (theirs != null && theirs.isNewerThan(membership));
+        // After a later fence, the replica may have received its last bytes from another primary.
+        boolean hasMoreBytes = isFirst && other.offset() > unconfirmedStart && !context.isFenced(other, membership);
+        boolean hasMore = hasMoreBytes || (theirs != null && theirs.isNewerThan(membership));
         if (other.adopted().equals(membership.epoch()) && hasMore) {
             LOG.warn(
                     "a replica has writes that this primary has lost replica={} offset={}",
@@ -138,9 +143,40 @@ final class Leading implements LeaderState {
         return this;
     }
 
+    /**
+     * Whether this group may have been founded only because the replica's group was absent: it is in its first epoch. In a
+     * cluster, a primary that has lost its volume is a new node, which no member of its former shard greets.
+     */
+    boolean mayHaveDisplaced(Report other) {
+        return membership.epoch().number() == 1
+                && context.voter.node().shard() == null
+                && other.isSynchronous()
+                && other.isMember()
+                && !Objects.equals(other.group(), context.voter.state().group());
+    }
+
+    /** A replica that is merely pointed at this primary by mistake must not stop it. */
+    private LeaderState giveWay(Greeting greeting) {
+        Report other = greeting.report();
+        if (context.voter.node().isUnwritten()) {
+            LOG.warn(
+                    "this primary has no writes and recovers the data of its replica's group replica={}", other.node());
+            return new Electing(context, Objects.requireNonNull(other.group()));
+        }
+        if (greeting.role() != Greeting.Role.RETURNING) {
+            return this;
+        }
+        LOG.error(
+                "this primary has taken the place of another group's primary, and both groups have writes, so it stops"
+                        + " serving; to keep the former data, stop the new replicas and run QUORUM LEAVE here; to keep the"
+                        + " new data, run QUORUM LEAVE on the former replicas, or QUORUM FORCE here former_replica={}",
+                other.node());
+        return new Disputed(this);
+    }
+
     @Override
     public void reported(Report report) {
-        if (context.isFenced(report, membership)) {
+        if (context.isFenced(report, membership) && !context.isOutsider(report.node(), membership)) {
             outbidMillis = outbidders.isEmpty() ? context.host.millis() : outbidMillis;
             outbidders.put(report.node(), report);
         }

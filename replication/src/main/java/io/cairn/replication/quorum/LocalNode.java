@@ -3,7 +3,7 @@ package io.cairn.replication.quorum;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol's view of the node that it runs on. Only {@link #save} may block.
+ * The protocol's view of the node that it runs on. Only {@link #save} and {@link #isUnwritten} may block.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -23,6 +23,11 @@ public interface LocalNode {
 
     /** Whether the node has no keys. */
     boolean isEmpty();
+
+    /** Whether the node has no keys, and has neither made nor received a write since it started. */
+    default boolean isUnwritten() {
+        return isEmpty();
+    }
 
     /** The end of the WAL. */
     long offset();

@@ -1,6 +1,7 @@
 package io.cairn.replication.quorum;
 
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,14 @@ public record Membership(
     public boolean contains(String node) {
         return current.members().contains(node)
                 || (previous != null && previous.members().contains(node));
+    }
+
+    /** Whether the given nodes alone could elect one of them and commit its writes. */
+    public boolean canDoWith(Set<String> nodes) {
+        return current.count(nodes::contains) > current.acks()
+                && quorums().stream()
+                        .allMatch(quorum ->
+                                quorum.count(nodes::contains) >= Math.max(quorum.electionSize(), quorum.writeSize()));
     }
 
     /** Whether this membership supersedes another. Every membership supersedes null. */

@@ -1,6 +1,7 @@
 package io.cairn.replication.quorum;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -13,11 +14,12 @@ import org.slf4j.LoggerFactory;
  * Decides on a primary's next membership, one change at a time.
  *
  * <ul>
- *   <li>A replica joins once it has caught up and can be promoted.
- *   <li>A member leaves when it cannot be promoted, unless fewer than N replicas would remain.
- *   <li>In a cluster, an absent member leaves when it has left the shard.
+ *   <li>A replica joins once it has caught up and can be promoted. In a cluster it must also belong to the shard.
+ *   <li>A member leaves when it is configured not to count, unless fewer than N replicas would remain.
+ *   <li>So does a member that has left its shard. If it is absent too, it leaves whatever remains.
  *   <li>An absent member leaves when a newcomer takes its place. It also leaves after a long time if
  *       2N + 1 members remain. With fewer, its return could complete a change without a write quorum.
+ *   <li>A member with a fault can still vote. It is treated like one that has been absent for a long time.
  *   <li>A lower N takes effect without the old quorum if that does not respond.
  * </ul>
  *
@@ -31,6 +33,8 @@ final class Reconfiguration {
 
     private final Followers followers;
     private final Map<String, Long> lastPresentMillis = new HashMap<>();
+    private final Set<String> seenInShard =
+            new HashSet<>(); // so that a primary does not evict those it has yet to meet
     private @Nullable Predicate<String> departed;
     private long overrideAtMillis = Long.MAX_VALUE;
 
@@ -42,9 +46,15 @@ final class Reconfiguration {
         departed = hasLeftShard;
     }
 
+    /** Whether the cluster has forgotten a node, or knows it as part of another shard. */
+    boolean hasDeparted(String node) {
+        return departed != null && departed.test(node);
+    }
+
     /** Starts over in a new epoch. */
     void reset() {
         lastPresentMillis.clear();
+        seenInShard.clear();
         overrideAtMillis = Long.MAX_VALUE;
     }
 
@@ -63,7 +73,11 @@ final class Reconfiguration {
     Membership next(Membership now, int acks, Set<String> present, long absenceMillis, long nowMillis) {
         Quorum current = now.current();
         lastPresentMillis.keySet().retainAll(current.members());
+        seenInShard.retainAll(current.members());
         for (String member : current.members()) {
+            if (!hasDeparted(member)) {
+                seenInShard.add(member);
+            }
             if (present.contains(member) || !lastPresentMillis.containsKey(member)) {
                 lastPresentMillis.put(member, nowMillis);
             }
@@ -113,22 +127,30 @@ final class Reconfiguration {
         Set<String> old = now.current().members();
         Set<String> members = new TreeSet<>(old);
         members.add(now.epoch().node());
-        members.addAll(
-                followers.nodes(follower -> follower.confirmsIn(now.epoch()) && present.contains(follower.node())));
+        members.addAll(followers.nodes(follower -> follower.confirmsIn(now.epoch())
+                && present.contains(follower.node())
+                && !hasDeparted(follower.node())));
         int newcomers = members.size() - old.size();
         Set<String> ineligible = followers.nodes(follower -> follower.report().eligibility() != Eligibility.ELIGIBLE);
         ineligible.removeAll(followers.nodes(follower -> follower.confirmsIn(now.epoch())));
+        Set<String> faulty =
+                followers.nodes(follower -> follower.report().eligibility().isFault());
+        faulty.retainAll(ineligible);
         for (String member : old) {
             if (member.equals(now.epoch().node())) {
                 continue;
             }
             boolean isAbsent = !present.contains(member);
-            if (departed != null && isAbsent && departed.test(member)) {
+            boolean isFaulty = faulty.contains(member);
+            if (isAbsent && hasDeparted(member)) {
                 members.remove(member);
             } else if (members.size() - 1 > acks) {
-                boolean isOverdue = lastPresentMillis.getOrDefault(member, Long.MAX_VALUE) < absentSinceMillis
-                        && members.size() - 1 > 2L * acks;
-                if (ineligible.contains(member) || (isAbsent && (newcomers-- > 0 || isOverdue))) {
+                boolean isUnwanted = (hasDeparted(member) && seenInShard.contains(member))
+                        || (ineligible.contains(member) && !isFaulty);
+                boolean isOverdue =
+                        (isFaulty || lastPresentMillis.getOrDefault(member, Long.MAX_VALUE) < absentSinceMillis)
+                                && members.size() - 1 > 2L * acks;
+                if (isUnwanted || ((isAbsent || isFaulty) && (newcomers-- > 0 || isOverdue))) {
                     members.remove(member);
                 }
             }

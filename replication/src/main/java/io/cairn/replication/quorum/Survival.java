@@ -67,11 +67,7 @@ public record Survival(Verdict verdict, Set<String> lacking) {
                 sound.add(replica.node());
             }
         }
-        Quorum current = membership.current();
-        boolean suffice = current.count(sound::contains) > current.acks()
-                && membership.quorums().stream()
-                        .allMatch(quorum ->
-                                quorum.count(sound::contains) >= Math.max(quorum.electionSize(), quorum.writeSize()));
+        boolean suffice = membership.canDoWith(sound);
         Set<String> lacking = new TreeSet<>();
         membership.quorums().forEach(quorum -> lacking.addAll(quorum.members()));
         lacking.removeAll(sound);

@@ -17,6 +17,7 @@ final class Ungrouped implements LeaderState {
 
     private final LeaderContext context;
     private boolean hasCompleteWal;
+    private boolean isForced;
 
     Ungrouped(LeaderContext context, boolean hasCompleteWal) {
         this.context = context;
@@ -65,10 +66,12 @@ final class Ungrouped implements LeaderState {
     private LeaderState found() {
         VoterState own = context.voter.state();
         Membership last = own.membership();
+        // Only a group in its first epoch gives way to another one, which the operator has ruled out by an override.
+        Epoch before = isForced ? own.fence().next(context.id()) : own.fence();
         boolean ownsFence = own.fence().node().equals(context.id());
         Membership first = last != null && last.epoch().equals(own.fence()) && ownsFence
                 ? last.with(context.alone())
-                : new Membership(own.fence().next(context.id()), 0, context.alone(), null);
+                : new Membership(before.next(context.id()), 0, context.alone(), null);
         return context.change(first) ? new Leading(context, first) : this;
     }
 
@@ -101,6 +104,7 @@ final class Ungrouped implements LeaderState {
     /** The node founds a group at its next step. */
     @Override
     public LeaderState override() {
+        isForced = !hasCompleteWal;
         hasCompleteWal = true;
         context.inherit(0);
         return this;

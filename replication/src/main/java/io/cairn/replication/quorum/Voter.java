@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  *   <li>It acknowledges only the primary whose epoch it has adopted, and only until it is fenced at a later one.
  *   <li>It adopts an epoch only when its WAL is a prefix of that primary's, and includes everything committed.
  *   <li>As a member, it discards bytes only for a later epoch of its group. It leaves the group only through
- *       {@link #leaveGroup}, or by moving to another shard.
+ *       {@link #leaveGroup}, by moving to another shard, or with its primary before the first write.
  * </ul>
  *
  * <p>A change is stored before it takes effect. Methods that change the state block, and throw an
@@ -174,7 +174,7 @@ public final class Voter {
     public synchronized Decision meet(String address, @Nullable Greeting reply, Relation relation) {
         Report own = report();
         boolean hasMoved = state.shard() != null && !state.shard().equals(node.shard());
-        boolean isBound = own.isSynchronous() && own.isMember() && !hasMoved;
+        boolean isBound = own.isSynchronous() && own.isMember() && !hasMoved && !isAbandoned(own, reply);
         boolean wasRelative = address.equals(relative);
         relative = null;
         if (reply == null) {
@@ -223,6 +223,16 @@ public final class Voter {
                         ? (keepsProgress ? joined : joined.withoutProgress()).withFence(other.fence())
                         : joined.withFence(other.adopted()));
         return Decision.FOLLOW;
+    }
+
+    /** Whether this node's own primary has given up their group for another one, before the group had any writes. */
+    private boolean isAbandoned(Report own, @Nullable Greeting reply) {
+        return reply != null
+                && reply.report().node().equals(own.adopted().node())
+                && reply.report().isSynchronous()
+                && !Objects.equals(reply.report().group(), own.group())
+                && node.shard() == null
+                && node.isUnwritten();
     }
 
     private Decision promise(VoterState joined, Report candidate) {

@@ -1,6 +1,7 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.StorageWatch;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.Subscription;
 import io.cairn.wal.Wal;
@@ -13,7 +14,7 @@ import java.util.function.LongConsumer;
 /**
  * Builds the messages in which a replica reports how much of the stream it has applied and synced to disk.
  *
- * <p>The format is {@code REPLCONF ACK applied [FACK synced] [RECEIVED end] [CORRUPT 1]}. FACK serves WAITAOF and is ignored by
+ * <p>The format is {@code REPLCONF ACK applied [FACK synced] [RECEIVED end] [CORRUPT 1] [UNWRITABLE 1]}. FACK serves WAITAOF and is ignored by
  * primaries older than Redis 7.2. Only a Cairn primary is sent the options after it.
  * An acknowledgement is sent every second, on request, and after a sync makes more data durable, so that
  * waiting clients need not wait for the next period.
@@ -81,6 +82,9 @@ final class Acknowledgements {
         }
         if (isToCairn && lastSentCorrupt) {
             words.addAll(List.of("CORRUPT", "1"));
+        }
+        if (isToCairn && !engine.storageWatch().canLead(StorageWatch.SUCCESSOR_TOLERANCE_MILLIS)) {
+            words.addAll(List.of("UNWRITABLE", "1"));
         }
         return Handshake.command(words.toArray(String[]::new));
     }

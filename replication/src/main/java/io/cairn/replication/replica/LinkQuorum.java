@@ -35,6 +35,9 @@ final class LinkQuorum {
     private @Nullable PeerChannel channel; // while the stream of a node that supports the protocol is received
     private @Nullable Subscription syncs;
     private @Nullable Report reported;
+    private boolean
+            isHome; // whether the address is that of this node's primary, as opposed to one that it was just given
+    private boolean isDisplaced; // whether the primary of another group answered there
     private long confirmed;
     private long probe; // received on this connection and not yet echoed, or 0
 
@@ -83,7 +86,12 @@ final class LinkQuorum {
     }
 
     Greeting greeting() {
-        Greeting greeting = donor == null ? voter.greeting(address) : voter.greeting(Greeting.Role.FETCHING);
+        Greeting greeting;
+        if (donor != null) {
+            greeting = voter.greeting(Greeting.Role.FETCHING);
+        } else {
+            greeting = isDisplaced ? voter.greeting(Greeting.Role.RETURNING) : voter.greeting(address);
+        }
         reported = greeting.report();
         source = null;
         return greeting;
@@ -102,7 +110,19 @@ final class LinkQuorum {
         role = reply == null ? null : reply.role();
         source = decision == Voter.Decision.FOLLOW ? other : null;
         refusal = decision == Voter.Decision.REFUSE ? refusal(reply) : null;
-        return decision;
+        boolean wasDisplaced = isDisplaced;
+        isHome |= decision == Voter.Decision.FOLLOW;
+        isDisplaced = isHome
+                && decision == Voter.Decision.REFUSE
+                && other != null
+                && other.isSynchronous()
+                && !Objects.equals(other.group(), voter.state().group());
+        return isDisplaced && !wasDisplaced ? Voter.Decision.REPORT : decision;
+    }
+
+    /** Declares that this node replicated from the same address before it restarted. */
+    void resume() {
+        isHome = true;
     }
 
     private String refusal(@Nullable Greeting reply) {

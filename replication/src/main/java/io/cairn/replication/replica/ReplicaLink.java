@@ -213,6 +213,11 @@ public final class ReplicaLink {
         takeOver = new TakeOver(successor);
     }
 
+    /** Declares that the primary is the one from before a restart. Must be called before {@link #start}. */
+    public void resume() {
+        quorum.resume();
+    }
+
     /** Starts connecting. May be called from any thread. */
     public void start() {
         engine.applier().listen(new Applied());

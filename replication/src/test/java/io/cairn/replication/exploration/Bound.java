@@ -24,6 +24,10 @@ enum Bound {
     LOST_VOLUMES,
     /** Replicas that become ineligible, and are therefore removed from the membership. */
     LEAVES,
+    /** Replicas whose disk fills up. A hung or failing disk is that of a node whose steps are not taken. */
+    FULL_DISKS,
+    /** Replicas that the cluster forgets, and that keep running or return later. */
+    FORGETS,
     /** Increments of N, which is 1 at first. */
     RAISES,
     /** Changes of the membership that primaries begin, whatever the cause. */

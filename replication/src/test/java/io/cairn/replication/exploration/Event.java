@@ -16,6 +16,8 @@ record Event(Kind kind, int peer, String text, String data) {
         TIMEOUT,
         PROMOTE,
         LEAVE,
+        FILL_DISK,
+        FREE_DISK,
         RAISE,
         CRASH,
         /** It restarts with the text as its WAL. */

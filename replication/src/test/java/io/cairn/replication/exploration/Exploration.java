@@ -2,6 +2,7 @@ package io.cairn.replication.exploration;
 
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /**
@@ -16,6 +17,17 @@ public final class Exploration implements ToLongFunction<String> {
 
     private long[] visited = new long[1 << 10]; // open addressing; 0 is a free slot
     private int states;
+    private final Consumer<GroupState> check;
+
+    /** Creates a search for a lost write. */
+    public Exploration() {
+        this(state -> {});
+    }
+
+    /** Creates a search that also applies a check to every state. */
+    Exploration(Consumer<GroupState> check) {
+        this.check = check;
+    }
 
     /**
      * Explores once, and returns the number of states.
@@ -39,6 +51,7 @@ public final class Exploration implements ToLongFunction<String> {
                 }
                 isComplete = isComplete || next.isComplete();
                 if (visited[slotOf(next.fingerprintWithCrashLeft())] == 0 && visit(next.fingerprint())) {
+                    check.accept(next);
                     frontier.add(next);
                 }
             }

@@ -68,8 +68,8 @@ class ExplorationTest {
     @ParameterizedTest
     @Timeout(value = 1, unit = TimeUnit.HOURS) // for chosen bounds
     @MethodSource("bounds")
-    void noReachableStateLosesACommittedWrite(String bounds) {
-        long states = new Exploration().applyAsLong(bounds);
+    void everyReachableStateKeepsItsCommittedWritesAndRecovers(String bounds) {
+        long states = new Exploration(new Recovery()::check).applyAsLong(bounds);
         LOG.info("explored states={} bounds=\"{}\"", states, bounds);
         assertTrue(states > 1, "the initial state has successors");
     }

@@ -10,10 +10,12 @@ import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.LocalNode;
 import io.cairn.replication.quorum.Report;
+import io.cairn.replication.quorum.Survival;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.replication.quorum.VoterState;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -150,6 +152,8 @@ final class ExploredNode implements LocalNode, Leader.Host {
             }
             case PROMOTE -> promote(null);
             case LEAVE -> eligibility = Eligibility.PRIORITY_0;
+            case FILL_DISK -> eligibility = Eligibility.CANNOT_WRITE;
+            case FREE_DISK -> eligibility = Eligibility.ELIGIBLE;
             case RAISE -> leader.require(++acks);
             case CRASH -> {
                 starts += canOverlap ? 1 : 0;
@@ -219,6 +223,19 @@ final class ExploredNode implements LocalNode, Leader.Host {
         Output result = output;
         output = null;
         return result;
+    }
+
+    /** What a primary with a membership reports as its health. */
+    Survival survival() {
+        List<Report> counting = feeds.values().stream()
+                .filter(follower -> leader.eligibility(follower) == Eligibility.ELIGIBLE)
+                .map(Follower::report)
+                .toList();
+        return Survival.of(voter.report().membership(), counting, new Survival.Setup(true, true, forgotten.negate()));
+    }
+
+    boolean hasForgotten(String node) {
+        return forgotten.test(node);
     }
 
     private boolean isPrimary() {

@@ -70,7 +70,7 @@ final class GroupState {
     }
 
     int spent(Bound bound) {
-        return (int) (spent >>> (4 * bound.ordinal())) & 15;
+        return bound.isCount() ? (int) (spent >>> (4 * bound.ordinal())) & 15 : 0;
     }
 
     /** Whether the bound allows one more occurrence. */
@@ -131,19 +131,25 @@ final class GroupState {
 
     /** Ends the step with the effects that are not delayed. Returns false if the state is outside the bounds. */
     boolean settle() {
-        for (int replica = 0; replica < nodes.length; replica++) {
-            for (int primary = 0; primary < nodes.length; primary++) {
-                if (settle(replica, primary)) {
-                    return settle();
-                }
-            }
-        }
+        propagate();
         for (NodeState node : nodes) {
             if (node.report.fence().number() > table.bounds.get(Bound.EPOCHS)) {
                 return false;
             }
         }
         return spent(Bound.CHANGES) <= table.bounds.get(Bound.CHANGES);
+    }
+
+    /** Ends the step like {@link #settle}, whatever the bounds. */
+    GroupState propagate() {
+        for (int replica = 0; replica < nodes.length; replica++) {
+            for (int primary = 0; primary < nodes.length; primary++) {
+                if (settle(replica, primary)) {
+                    return propagate();
+                }
+            }
+        }
+        return this;
     }
 
     private boolean settle(int replica, int primary) {
@@ -218,6 +224,11 @@ final class GroupState {
     boolean isComplete() {
         return commits.get(commits.size() - 1).epoch().number() > 1
                 && table.bounds.keySet().stream().noneMatch(bound -> bound.isCount() && allows(bound));
+    }
+
+    /** The number of committed entries. */
+    int committed() {
+        return commits.size();
     }
 
     long fingerprint() {

@@ -1,6 +1,7 @@
 package io.cairn.replication.exploration;
 
 import io.cairn.replication.quorum.Election;
+import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.Report;
 import java.util.HashMap;
@@ -65,6 +66,7 @@ final class NodeState {
     private final Table table;
     private final ExploredNode node;
     private final int feeds;
+    private Boolean isHealthy; // null until it is needed
     private final Map<Event, Transition> transitions = new HashMap<>(4);
 
     private NodeState(Table table, long fingerprint, ExploredNode node) {
@@ -90,6 +92,25 @@ final class NodeState {
 
     boolean feeds(int replica) {
         return (feeds & (1 << replica)) != 0;
+    }
+
+    boolean hasForgotten(NodeState other) {
+        return node.hasForgotten(other.report.node());
+    }
+
+    /** Whether this is a primary that accepts writes. */
+    boolean isAvailable() {
+        return isServing && node.leader.status().isAvailable();
+    }
+
+    /** Whether this is a primary that reports no obstacle to a failover. */
+    boolean isHealthy() {
+        if (isHealthy == null) {
+            isHealthy = isAvailable()
+                    && report.eligibility() == Eligibility.ELIGIBLE
+                    && !node.survival().isAtRisk();
+        }
+        return isHealthy;
     }
 
     boolean isPrimary() {

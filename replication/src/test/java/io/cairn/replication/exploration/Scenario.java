@@ -15,6 +15,8 @@ enum Scenario {
     JOIN("writes=1 epochs=2 promotions=1 joins=1 changes=1"),
     CLONE("writes=1 epochs=2 promotions=1 clones=1"),
 
+    FULL_DISK("writes=1 epochs=2 promotions=1 full_disks=1"),
+    FORGET("writes=1 epochs=2 promotions=1 forgets=1 changes=1 cluster=1"),
     TWO_FAILOVERS("writes=1 epochs=3 promotions=2"),
     TWO_FAILOVERS_AND_WRITES("writes=2 epochs=3 promotions=2"),
     FOURTH_NODE("writes=1 epochs=2 promotions=1 spares=1 changes=1");

@@ -76,6 +76,10 @@ final class Steps {
     }
 
     private void connect(int replica, int primary, boolean isAnswered) {
+        add(handshake(state, replica, primary, isAnswered));
+    }
+
+    static GroupState handshake(GroupState state, int replica, int primary, boolean isAnswered) {
         GroupState next = state.then(replica, isAnswered ? "greets" : "gets no reply from", primary);
         String greeting = next.apply(replica, new Event(Kind.DIAL, primary, ""));
         String reply = next.apply(primary, new Event(Kind.GREET, replica, greeting));
@@ -85,7 +89,7 @@ final class Steps {
                 next.apply(primary, new Event(Kind.ATTACH, replica, greeting));
             }
         }
-        add(next);
+        return next;
     }
 
     private void stream(int replica, int primary) {
@@ -126,7 +130,7 @@ final class Steps {
 
     private void elect(int node) {
         NodeState own = state.node(node);
-        if (own.isPrimary()) {
+        if (own.isPrimary() || state.node(0).hasForgotten(own)) { // Nobody votes for a forgotten node.
             return;
         }
         add(Bound.PROMOTIONS, node, "is promoted", new Event(Kind.PROMOTE));
@@ -166,6 +170,19 @@ final class Steps {
         NodeState own = state.node(node);
         if (!own.isPrimary() && own.report.eligibility() == Eligibility.ELIGIBLE) {
             add(Bound.LEAVES, node, "becomes ineligible", new Event(Kind.LEAVE));
+        }
+        if (!own.isPrimary() && own.report.eligibility() == Eligibility.ELIGIBLE) {
+            add(Bound.FULL_DISKS, node, "runs out of disk space", new Event(Kind.FILL_DISK));
+        }
+        if (own.report.eligibility() == Eligibility.CANNOT_WRITE) {
+            add(node, "has disk space again", Kind.FREE_DISK);
+        }
+        if (node == ExploredNode.ORIGINAL && !own.isPrimary() && state.allows(Bound.FORGETS)) {
+            GroupState next = state.then(node, "is forgotten", -1).spend(Bound.FORGETS);
+            for (int other = 0; other < node; other++) {
+                next.apply(other, new Event(Kind.FORGET, -1, own.report.node()));
+            }
+            add(next);
         }
         if (node == 0 && state.allows(Bound.RAISES)) {
             GroupState next = state.then(node, "and the others raise N", -1).spend(Bound.RAISES);

@@ -12,6 +12,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Tests single rules of primary a, whose WAL ends at offset 100. */
@@ -407,6 +410,7 @@ class LeaderTest {
     @Test
     void doesNotReuseAnEpochThatItsRestoredCopyHasForgotten() {
         start(1, "g 1:a 1:a/1/1:a,b - 1 -");
+        greet("c g 1:a - 0 1 eligible");
         assertEquals(new Epoch(2, "a"), voter.state().fence());
         greet("b g 2:a 2:a/2/1:a,b 100 0 eligible");
         assertTrue(voter.state().fence().number() > 2);
@@ -444,5 +448,92 @@ class LeaderTest {
         greet("b g 1:a 1:a/1/1:a,b 101 0 eligible");
         greet("b g 2:a 1:a/1/1:a,b 101 0 eligible");
         assertEquals(Leader.Phase.FETCHING, leader.phase());
+    }
+
+    @Test
+    void rebootedPrimaryChoosesNoEpochUntilAReplicaGreets() {
+        start(1, "g 1:a 1:a/1/1:a,b,c - 1 -");
+        node.millis += 60_000;
+        leader.tick();
+        assertEquals(new Epoch(1, "a"), voter.state().fence());
+        assertEquals(Set.of("b", "c"), leader.status().awaited());
+        assertFalse(leader.hasCompleteWal());
+        assertEquals(100, voter.state().maxOffset(), "what it logs meanwhile does not count");
+
+        greet("b g 1:a 1:a/1/1:a,b,c 100 0 eligible");
+        assertEquals(new Epoch(2, "a"), voter.state().fence());
+    }
+
+    @Test
+    void bytesFromALaterPrimaryAreNoSignOfALostTail() {
+        start(1, "g 1:a 1:a/1/1:a,b,c - 0 -");
+        greet("c g 2:b 1:a/1/1:a,b,c 101 0 eligible");
+        assertFalse(voter.state().mayHaveLostTail());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"cannot_write,3", "diverged,3", "stopped,3", "priority_0,2", "no_failover,2"})
+    void keepsAReplicaWithAFaultButNotOneThatIsConfiguredNotToCount(String reason, int members) {
+        start(1, "g 1:a 1:a/1/1:a,b,c - 0 -");
+        connect("b", 100);
+        leader.reported(connect("c", 100), Report.parse("c g 1:a 1:a/1/1:a,b,c 100 0 " + reason));
+        assertEquals(members, membership().current().members().size());
+    }
+
+    /** An election among four members would need all three replicas. */
+    @Test
+    void removesAReplicaWithAFaultIfTwoNPlusOneMembersRemain() {
+        start(1, "g 1:a 1:a/1/1:a,b,c,d - 0 -");
+        connect("b", 100);
+        connect("c", 100);
+        leader.reported(connect("d", 100), Report.parse("d g 1:a 1:a/1/1:a,b,c,d 100 0 cannot_write"));
+        assertEquals(Set.of("a", "b", "c"), membership().current().members());
+    }
+
+    @Test
+    void forgottenNodeNeitherJoinsNorOutbids() {
+        start(1, "g 1:a 1:a/1/1:a,b - 0 -");
+        leader.departed("x"::equals);
+        Follower member = connect("b", 100);
+        assertEquals(Eligibility.NOT_IN_SHARD, leader.eligibility(connect("x", 100)));
+        greet("x g 7:x 1:a/1/1:a,b 100 0 eligible");
+        node.millis += 1001;
+        member.heard(node.millis);
+        leader.tick();
+        assertEquals(Membership.parse("1:a/1/1:a,b"), membership());
+        assertEquals(Leader.Phase.LEADING, leader.phase());
+    }
+
+    @Test
+    void groupWithoutWritesGivesWayToAnother() {
+        node.isEmpty = true;
+        start(1, "new 1:a 1:a/2/1:a,n - 0 -");
+        assertEquals(Greeting.Role.CANDIDATE, reply("redirected b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
+        assertEquals("old", voter.state().group());
+    }
+
+    @Test
+    void groupWithWritesStopsUntilTheFormerReplicasHaveLeftTheirGroup() {
+        start(1, "new 1:a 1:a/2/1:a,n - 0 -");
+        assertEquals(Greeting.Role.PRIMARY, reply("redirected b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
+        greet("b old 3:x 3:x/1/1:b,c,x 500 0 eligible");
+        greet("c old 3:x 3:x/1/1:b,c,x 500 0 eligible");
+        assertEquals(new Leader.Status(Leader.Phase.DISPUTED, false, Set.of("b", "c")), leader.status());
+
+        reply("redirected b - " + Epoch.NONE + " - 500 1 eligible");
+        reply("redirected c old 3:x 3:x/1/1:b,c,x 500 0 eligible"); // it has restarted
+        assertEquals(Leader.Phase.DISPUTED, leader.phase());
+        assertEquals(Greeting.Role.PRIMARY, reply("redirected c - " + Epoch.NONE + " - 500 1 eligible"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"new 1:a 1:a/2/1:a,n - 0 -", "- 0:0 - - 1 -"})
+    void overrideEndsADisputeForGood(String state) {
+        start(1, state);
+        if (leader.hasCompleteWal()) {
+            greet("b old 3:x 3:x/1/1:b,c,x 500 0 eligible");
+        }
+        assertTrue(leader.force());
+        assertEquals(Greeting.Role.PRIMARY, reply("returning b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
     }
 }

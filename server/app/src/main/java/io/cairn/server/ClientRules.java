@@ -226,6 +226,11 @@ final class ClientRules implements Clients, Policy {
     }
 
     @Override
+    public @Nullable String refusesPing(Session session) {
+        return isLoading() ? null : role.refusesPing(session.name());
+    }
+
+    @Override
     public @Nullable String refusesStale() {
         return role.refusesStale();
     }

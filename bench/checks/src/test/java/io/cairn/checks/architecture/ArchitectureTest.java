@@ -375,6 +375,18 @@ class ArchitectureTest {
                     "ReplicaFeed",
                     "ReplicaFeeds"),
             new Together(
+                    "the states of one state machine, each of which returns the next",
+                    "replication.quorum",
+                    "Disputed",
+                    "Electing",
+                    "Fetching",
+                    "Leader",
+                    "LeaderContext",
+                    "LeaderState",
+                    "Leading",
+                    "Stopped",
+                    "Ungrouped"),
+            new Together(
                     "a stream chooses between its two kinds",
                     "replication.replica",
                     "DirectStream",

@@ -74,6 +74,7 @@ public final class Keyspace implements AutoCloseable {
     private volatile @Nullable StorageException refused; // why the last commit was refused, if the next may succeed
 
     private volatile boolean isFrozen;
+    private volatile long failedAt = -1; // the end of the WAL when an append last failed
     private volatile Divergence divergence = Divergence.unrecorded();
 
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
@@ -258,6 +259,16 @@ public final class Keyspace implements AutoCloseable {
     public @Nullable String refusal() {
         StorageException last = refused;
         return last == null || isFrozen ? failure() : last.getMessage();
+    }
+
+    /** Returns whether an append to the WAL has failed, and none has succeeded since. */
+    public boolean hasFailedAppend() {
+        return failedAt == end();
+    }
+
+    /** Returns whether an append to the WAL is in progress, or the last one has failed. It does not block. */
+    public boolean hasPendingAppend() {
+        return appendLock.isLocked() || hasFailedAppend();
     }
 
     /** Returns whether the rows reflect the last commit, regardless of the WAL's state. */
@@ -511,6 +522,7 @@ public final class Keyspace implements AutoCloseable {
                 append(commit);
             } catch (StorageException e) {
                 refused = e;
+                failedAt = commit.isPrimary() ? end() : failedAt;
                 throw e;
             }
             if (refused != null) {
@@ -681,6 +693,7 @@ public final class Keyspace implements AutoCloseable {
             }
             work.on(log);
         } catch (IOException e) {
+            failedAt = log.end();
             throw refused(e);
         } finally {
             appendLock.unlock();

@@ -75,7 +75,7 @@ public final class ClusterDirectives {
                     Kind.INTEGER, "cluster-manual-failover-timeout", "5000")
             .range(1, Integer.MAX_VALUE)
             .doc(
-                    "Timeout in milliseconds for the handover of an atomic slot migration: it is aborted when writes to its slots have been paused for twice this time.");
+                    "Timeout in milliseconds for CLUSTER FAILOVER, during which the primary pauses writes. The handover of an atomic slot migration is aborted when writes to its slots have been paused for twice this time.");
     public static final Directive MOVE_MAX_UNSENT = SECTION.directive(
                     Kind.MEMORY, "slot-migration-max-failover-repl-bytes", "0")
             .range(-1, Long.MAX_VALUE)

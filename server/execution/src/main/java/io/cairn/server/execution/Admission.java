@@ -40,6 +40,7 @@ public final class Admission {
     private final boolean[] runsInMulti;
     private final boolean[] runsWhileListening;
     private final CommandTable.@Nullable Entry exec;
+    private final CommandTable.@Nullable Entry ping;
 
     public Admission(CommandTable table, EngineContext context, Transactions transactions, Policy policy) {
         this.transactions = transactions;
@@ -58,6 +59,7 @@ public final class Admission {
                 "quit",
                 "reset");
         exec = table.find("exec".getBytes(StandardCharsets.US_ASCII));
+        ping = table.find("ping".getBytes(StandardCharsets.US_ASCII));
     }
 
     private static boolean[] marked(CommandTable table, String... names) {
@@ -176,6 +178,10 @@ public final class Admission {
             if (reason != null) {
                 return Reply.error(reason);
             }
+        }
+        String unwritable = entry == ping ? policy.refusesPing(session) : null;
+        if (unwritable != null) {
+            return Reply.error(unwritable);
         }
         if (session.kind() == Session.Kind.PUBSUB && session.isListening() && !runsWhileListening[entry.index()]) {
             return Reply.error("ERR Can't execute '" + entry.command().name() + LISTENING);

@@ -34,6 +34,11 @@ public interface Policy {
     @Nullable
     String refusesStale();
 
+    /** Returns the error with which a primary that cannot write answers the PING of a Sentinel, otherwise null. */
+    default @Nullable String refusesPing(Session session) {
+        return null;
+    }
+
     /** Whether data is still being loaded: only commands with the flag {@code LOADING} may run. */
     default boolean isLoading() {
         return false;

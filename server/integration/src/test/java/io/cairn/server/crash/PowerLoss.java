@@ -1,18 +1,14 @@
 package io.cairn.server.crash;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -28,8 +24,6 @@ import java.util.stream.Stream;
  * <p><i>Immutable.</i>
  */
 final class PowerLoss {
-    private static final Path COMPILER = Path.of("/usr/bin/cc");
-
     /**
      * One recorded sync.
      *
@@ -50,26 +44,7 @@ final class PowerLoss {
 
     /** Prepares to record the syncs below {@code data}. The library and the records are stored in {@code work}. */
     static PowerLoss watch(Path data, Path work) throws IOException, InterruptedException {
-        assumeTrue(Files.isExecutable(COMPILER), "there is no C compiler for the library that records syncs");
-        Path library = work.resolve("record-syncs.so");
-        if (!Files.exists(library)) {
-            Path source = work.resolve("record-syncs.c");
-            try (InputStream text = Objects.requireNonNull(PowerLoss.class.getResourceAsStream("record-syncs.c"))) {
-                Files.copy(text, source);
-            }
-            Process compiler = new ProcessBuilder(
-                            COMPILER.toString(),
-                            "-shared",
-                            "-fPIC",
-                            "-pthread",
-                            "-o",
-                            library.toString(),
-                            source.toString())
-                    .redirectErrorStream(true)
-                    .start();
-            String messages = new String(compiler.getInputStream().readAllBytes(), ISO_8859_1);
-            assertEquals(0, compiler.waitFor(), messages);
-        }
+        Path library = PreloadedLibrary.compile("record-syncs", work);
         Path records = Files.createTempDirectory(work, "syncs");
         Files.writeString(records.resolve("boot_id"), UUID.randomUUID() + "\n");
         return new PowerLoss(library, Files.createDirectories(data).toRealPath(), records);

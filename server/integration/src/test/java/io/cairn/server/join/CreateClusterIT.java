@@ -36,7 +36,7 @@ class CreateClusterIT {
         assertTrue(call(all.get(0), "INFO", "replication").contains("quorum_members:3"));
         assertEquals("OK", call(all.get(0), "SET", "key", "value"));
 
-        Nodes.promote(all.get(1));
+        nodes.promote(all.get(1));
         awaitText("counting_replicas:2", () -> call(all.get(1), "INFO", "replication"));
         assertEquals(
                 "slots 0-16383: primary %2$s, replicas %1$s %3$s\n".formatted(all.toArray()),

@@ -7,7 +7,6 @@ import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** The servers of one test. */
 final class Nodes implements AutoCloseable {
@@ -48,18 +47,18 @@ final class Nodes implements AutoCloseable {
         }
     }
 
-    /** Runs CLUSTER FAILOVER, and repeats it if it times out on a busy machine. */
-    static void promote(String address) throws IOException {
-        long[] nextAttemptNanos = {System.nanoTime()};
-        try (RespClient client = new RespClient(port(address))) {
-            Await.await("the replica takes over", () -> {
-                if (System.nanoTime() - nextAttemptNanos[0] >= 0) {
-                    nextAttemptNanos[0] = System.nanoTime() + TimeUnit.SECONDS.toNanos(6);
-                    client.call("CLUSTER", "FAILOVER");
-                }
-                return client.text("CLUSTER", "NODES").contains("myself,master");
-            });
+    /** Runs CLUSTER FAILOVER once, with a timeout on all servers that a loaded machine does not reach. */
+    void promote(String address) throws IOException {
+        for (RunningServer server : servers) {
+            call(
+                    "127.0.0.1:" + server.port(),
+                    "CONFIG",
+                    "SET",
+                    "cluster-manual-failover-timeout",
+                    Await.PATIENCE_MILLIS);
         }
+        call(address, "CLUSTER", "FAILOVER");
+        Await.awaitText("myself,master", () -> call(address, "CLUSTER", "NODES"));
     }
 
     /** Runs {@code cairn cluster SUBCOMMAND}, with a timeout that a loaded machine does not reach. */

@@ -104,7 +104,7 @@ class RestoredShardIT {
                 cluster("create", all).exited(0).out());
         assertEquals("OK", call(all.get(1), "SET", "new", "value"));
 
-        Nodes.promote(all.get(2));
+        nodes.promote(all.get(2));
         awaitText("quorum_state:ok", () -> call(all.get(2), "INFO", "replication"));
         for (String key : List.of(LOW, HIGH)) {
             assertEquals(key, call(all.get(2), "GET", key));

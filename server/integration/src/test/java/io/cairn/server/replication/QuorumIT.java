@@ -419,4 +419,67 @@ class QuorumIT {
         assertEquals("1", second.text("GET", "key"));
         first.awaitInfo("quorum_state:no_replicas");
     }
+
+    /** Starts a primary that has lost its volume, and a new replica that reaches it before its former replicas do. */
+    private RestartableNode foundAnotherGroup(RestartableNode primary, List<RestartableNode> former)
+            throws IOException {
+        primary.start();
+        for (RestartableNode replica : former) {
+            replica.startAsReplicaOf(primary);
+        }
+        primary.awaitCounting(2);
+        write(primary, "former");
+        for (RestartableNode replica : former) {
+            awaitValue(replica, "former");
+            replica.awaitInfo("quorum_members:3");
+            replica.stop();
+        }
+        primary.stop();
+        primary.directory(path.resolve("empty"));
+        primary.start();
+        RestartableNode added = node(1).startAsReplicaOf(primary);
+        primary.awaitCounting(1);
+        return added;
+    }
+
+    @Test
+    void groupWithoutWritesGivesWayToTheFormerReplicas() throws Exception {
+        RestartableNode primary = node(1);
+        List<RestartableNode> former = List.of(node(1), node(1));
+        RestartableNode added = foundAnotherGroup(primary, former);
+        for (RestartableNode replica : former) {
+            replica.startAsReplicaOf(primary);
+        }
+        primary.awaitCounting(3);
+        assertEquals("former", primary.text("GET", "key"));
+        awaitValue(added, "former");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"former", "new"})
+    void groupWithWritesStopsUntilTheOperatorChooses(String kept) throws Exception {
+        RestartableNode primary = node(1);
+        List<RestartableNode> former = List.of(node(1), node(1));
+        RestartableNode added = foundAnotherGroup(primary, former);
+        write(primary, "new");
+        for (RestartableNode replica : former) {
+            replica.startAsReplicaOf(primary);
+            primary.awaitInfo("quorum_state:disputed", "quorum_holds_reads:1", replica.field("repl_node_id"));
+            assertEquals("former", replica.text("GET", "key"));
+        }
+        assertEquals(NOREPLICAS, primary.call("SET", "key", "refused"));
+        assertTrue(primary.text("INFO", "health").contains("QUORUM LEAVE"));
+
+        if (kept.equals("former")) {
+            added.stop();
+        }
+        for (RestartableNode node : kept.equals("former") ? List.of(primary) : former) {
+            assertEquals("OK", node.call("QUORUM", "LEAVE"));
+        }
+        primary.awaitCounting(kept.equals("former") ? 2 : 3);
+        assertEquals(kept, primary.text("GET", "key"));
+        for (RestartableNode replica : former) {
+            awaitValue(replica, kept);
+        }
+    }
 }

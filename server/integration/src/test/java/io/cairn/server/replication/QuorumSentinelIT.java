@@ -4,6 +4,7 @@ import static io.cairn.testing.peer.Await.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.net.ConnectException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -65,6 +67,68 @@ class QuorumSentinelIT {
             } finally {
                 process.destroyForcibly().waitFor();
             }
+        }
+    }
+
+    @Test
+    void replacesAPrimaryWithAFullDiskOnceItsReplicasHaveSpace() throws Exception {
+        try (RestartableNode primary = new RestartableNode(path.resolve("primary"), 1);
+                RestartableNode one = new RestartableNode(path.resolve("one"), 1);
+                RestartableNode two = new RestartableNode(path.resolve("two"), 1)) {
+            primary.start();
+            one.startAsReplicaOf(primary);
+            two.startAsReplicaOf(primary);
+            primary.awaitCounting(2);
+            assertEquals("OK", primary.call("SET", "key", "acknowledged"));
+
+            // As a replica, this node needs only half of its minimum. As a primary it would be full too.
+            long free = Long.parseLong(Await.field(one.text("INFO", "persistence"), "disk_free_bytes"));
+            one.call("CONFIG", "SET", "min-free-disk-bytes", free * 4 / 3);
+            one.awaitInfo("slave_priority:" + Integer.MAX_VALUE);
+            awaitAcknowledged(primary, 2); // The acknowledgement tells the primary.
+            primary.call("CONFIG", "SET", "min-free-disk-bytes", 1L << 50);
+            try (RespClient asSentinel = new RespClient(primary.port())) {
+                asSentinel.succeed("CLIENT", "SETNAME", "sentinel-01234567-cmd");
+                await(
+                        "the fault has lasted",
+                        () -> Long.parseLong(Await.field(primary.text("INFO", "persistence"), "storage_fault_millis"))
+                                > 1_500);
+                assertEquals("PONG", asSentinel.call("PING"));
+                one.call("CONFIG", "SET", "min-free-disk-bytes", 0);
+                await("the primary gives way", () -> asSentinel.call("PING") instanceof RespClient.Failure);
+                assertEquals("PONG", primary.call("PING"), "other clients are served");
+            }
+
+            int port = FreePort.find();
+            Process process = startSentinel(port, primary.port());
+            try (RespClient sentinel = connect(port)) {
+                awaitReplicas(sentinel);
+                sentinel.succeed(
+                        "SENTINEL",
+                        "SET",
+                        "group",
+                        "down-after-milliseconds",
+                        2_000,
+                        "parallel-syncs",
+                        2,
+                        "failover-timeout",
+                        10_000);
+                await("Sentinel has a primary that accepts writes", () -> {
+                    try (RespClient client = new RespClient(primaryPort(sentinel))) {
+                        return "OK".equals(client.call("SET", "other", "later"));
+                    }
+                });
+                assertEquals("acknowledged", one.text("GET", "key"));
+            } finally {
+                process.destroyForcibly().waitFor();
+            }
+        }
+    }
+
+    private static void awaitAcknowledged(RestartableNode primary, long replicas) throws IOException {
+        try (RespClient client = new RespClient(primary.port())) {
+            client.succeed("SET", "other", "value");
+            assertEquals(replicas, client.call("WAIT", replicas, 0));
         }
     }
 

@@ -333,6 +333,13 @@ record Health(List<Problem> problems) {
                             + snapshot.number("counting_replicas") + " available, " + snapshot.number("quorum_acks")
                             + " required).",
                     "Reconnect the replicas, or lower min-replicas-to-ack. INFO replication shows why a connected replica does not count. If members are gone for good, run QUORUM FORCE.");
+        } else if (state.equals("disputed")) {
+            critical(
+                    found,
+                    "group_disputed",
+                    "This primary serves nothing, because it has taken the place of the primary of the replicas "
+                            + snapshot.text("quorum_waits_for") + ", and both have writes that the other lacks.",
+                    "To keep the former data, stop the new replicas and run QUORUM LEAVE here. To keep the new data, run QUORUM LEAVE on the former replicas, or QUORUM FORCE here.");
         } else if (!state.isEmpty() && !state.equals("ok")) {
             critical(
                     found,
@@ -407,6 +414,14 @@ record Health(List<Problem> problems) {
                     "stands_still",
                     "An event loop has been unresponsive for " + silent + " seconds.",
                     "Check for a stalled disk and for CPU saturation.");
+        }
+        long stalled = snapshot.number("storage_fault_millis") / 1000;
+        if (stalled >= STALE_SECONDS && snapshot.text("writes_refused_reason").isEmpty()) {
+            critical(
+                    found,
+                    "storage_stalled",
+                    "A write or a sync has made no progress for " + stalled + " seconds.",
+                    "Check the volume. This node cannot take part in an election until it works again.");
         }
         long free = snapshot.number("disk_free_bytes");
         long minFree = snapshot.number("disk_least_bytes");

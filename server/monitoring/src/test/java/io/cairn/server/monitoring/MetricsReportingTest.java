@@ -176,12 +176,27 @@ class MetricsReportingTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"ok, ''", "no_replicas, too_few_replicas", "electing, quorum_pending", "fetching, quorum_pending"})
+    @CsvSource({
+        "ok, ''",
+        "no_replicas, too_few_replicas",
+        "electing, quorum_pending",
+        "fetching, quorum_pending",
+        "disputed, group_disputed"
+    })
     void aPrimaryWithoutItsQuorumHasAProblemButIsReady(String state, String expected) {
         Health health = Health.of(new InfoValues().add("quorum_state", state));
         assertEquals(
                 expected, health.problems().stream().map(Health.Problem::code).collect(Collectors.joining()));
         assertEquals(List.of(), health.notReadyReasons());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"9999, '', ''", "10000, '', storage_stalled", "10000, disk_full, disk_full"})
+    void reportsAStalledDiskUnlessWritesAreRefused(long millis, String refusal, String expected) {
+        Health health =
+                Health.of(new InfoValues().add("storage_fault_millis", millis).add("writes_refused_reason", refusal));
+        assertEquals(
+                expected, health.problems().stream().map(Health.Problem::code).collect(Collectors.joining()));
     }
 
     @Test

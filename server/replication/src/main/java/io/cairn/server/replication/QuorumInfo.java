@@ -32,12 +32,12 @@ final class QuorumInfo {
         this.probes = committed.probes();
     }
 
-    /** The priority that a replica reports to Sentinel. A corrupt replica is the last resort. */
+    /** The priority that a replica reports to Sentinel. One that is corrupt or cannot write is the last resort. */
     long priority(long configured) {
         if (configured == 0 || replication.mayLackCommittedWrites()) {
             return 0;
         }
-        return replication.isCorrupt() ? Integer.MAX_VALUE : configured;
+        return replication.hasPoorStorage() ? Integer.MAX_VALUE : configured;
     }
 
     /** Adds to the line of a replica whether it counts. */
@@ -114,6 +114,7 @@ final class QuorumInfo {
         return switch (status.phase()) {
             case STOPPED, ELECTING -> "electing";
             case FETCHING -> "fetching";
+            case DISPUTED -> "disputed";
             case LEADING -> status.isAvailable() ? "ok" : "no_replicas";
         };
     }

@@ -44,6 +44,8 @@ public record Header(
         FORCE_ACK(1),
         /** The sender supports extensions, and the message may contain some. */
         EXTENSIONS(2),
+        /** The storage of the sender would not take the writes of a primary. */
+        UNWRITABLE(20),
         /** Requests the vote of a member of the sender's shard, or of a witness to that election. */
         BY_MEMBERS(21),
         /** The sender is a replica that cannot reach its primary, and would vote for a successor. */

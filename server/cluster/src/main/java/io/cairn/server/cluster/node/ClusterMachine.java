@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * The state machine of a cluster node. Every event enters through a method of this class. After handling it, the
  * machine publishes the new topology, persists it, and only then sends messages.
  *
- * <p>A node that has been unable to commit for longer than {@code cluster-node-timeout} stops sending and answering
- * messages, so that it is failed over. The same applies to a node that takes that long to load its data at startup.
+ * <p>A node that takes longer than {@code cluster-node-timeout} to load its data stops sending and answering messages, so
+ * that it is failed over. So does a primary whose storage has a fault, if it cannot hand over ({@link StepDown}).
  *
  * <p>The machine performs no I/O itself, so its callers never block for long: the {@code bus} thread, commands, and
  * threads that report completed work. Access to its components requires its lock, except for the message counters.
@@ -50,6 +50,7 @@ public final class ClusterMachine {
     private final Votes votes;
     private final ManualFailover manualFailover;
     private final Resignation resignation;
+    private final StepDown stepDown;
     private final ShardReports shard;
     private final ElectionGuard guard;
     private final Election election;
@@ -75,6 +76,7 @@ public final class ClusterMachine {
         manualFailover = new ManualFailover(members, ports, messenger);
         shard = new ShardReports(members, ports, messenger, claims, role);
         resignation = new Resignation(members, ports, electorate, manualFailover, shard);
+        stepDown = new StepDown(members, ports, electorate, manualFailover, shard);
         guard = new ElectionGuard(members, ports, messenger, shard);
         election = new Election(members, ports, messenger, role, manualFailover, guard, electorate);
         migration = new ReplicaMigration(members, ports, role, electorate);
@@ -212,7 +214,9 @@ public final class ClusterMachine {
         if (!ports.isLoading()) {
             claims.dropLost();
         }
-        if (!isSilent()) {
+        if (isSilent()) {
+            messenger.discard();
+        } else {
             messenger.flush();
         }
     }
@@ -228,6 +232,7 @@ public final class ClusterMachine {
             detector.begin();
         }
         tickedMillis = now;
+        stepDown.tick();
         if (isSilent()) {
             settle(true);
             return;
@@ -259,21 +264,22 @@ public final class ClusterMachine {
     }
 
     private boolean isSilent() {
-        boolean isStuck = ports.stuckMillis() > ports.settings().timeoutMillis();
-        if (isStuck != isSilent) {
-            isSilent = isStuck;
-            if (isStuck && ports.isLoading()) {
+        boolean loadsTooLong =
+                ports.isLoading() && ports.stuckMillis() > ports.settings().timeoutMillis();
+        if (isSilent != (loadsTooLong || stepDown.isSilent())) {
+            isSilent = !isSilent;
+            if (loadsTooLong) {
                 LOG.warn(
                         "still loading data after {} ms: this node stops responding on the cluster bus",
                         ports.stuckMillis());
-            } else if (isStuck) {
-                LOG.error(
-                        "unable to commit writes for {} ms: this node stops responding on the cluster bus",
-                        ports.stuckMillis());
+            } else if (isSilent) {
+                LOG.warn("no replica has taken over: this node stops responding on the cluster bus");
             } else {
-                LOG.info("this node can commit writes again and resumes responding on the cluster bus");
+                LOG.info("this node resumes responding on the cluster bus");
             }
-            detector.isSilent(isStuck);
+            // The others then ping at once, which starts their timeout, or replaces a ping that got no reply.
+            members.others().forEach(Member::disconnect);
+            detector.isSilent(isSilent);
         }
         return isSilent;
     }
@@ -336,7 +342,7 @@ public final class ClusterMachine {
     /** Handles a message from another node. */
     public synchronized void received(Link link, BusMessage message) {
         detectStall();
-        if (link.isClosed() || isSilent()) {
+        if ((isSilent() && ports.isLoading()) || link.isClosed()) {
             return;
         }
         received.merge(Messenger.name(message.type()), 1L, Long::sum);
@@ -416,6 +422,7 @@ public final class ClusterMachine {
             }
         }
         sender.offset = header.offset();
+        sender.canLead = !header.marks().contains(Header.Mark.UNWRITABLE);
         sender.knownEpoch = header.currentEpoch();
         if (header.currentEpoch() > members.currentEpoch()) {
             members.currentEpoch(header.currentEpoch());

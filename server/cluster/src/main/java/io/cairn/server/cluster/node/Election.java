@@ -116,10 +116,7 @@ final class Election {
 
     private void advance(@Nullable Member former) {
         boolean manual = manualFailover.isReady();
-        if (former == null
-                || former.slots.isEmpty()
-                || ports.isLoading()
-                || !manual && (!former.is(NodeFlag.FAILED) || ports.settings().neverFailsOver())) {
+        if (former == null || former.slots.isEmpty() || ports.isLoading() || (!manual && !mayReplace(former))) {
             end();
             return;
         }
@@ -145,8 +142,8 @@ final class Election {
         long now = ports.nowMillis();
         long votesMillis = Math.max(MIN_ELECTION_MILLIS, 2 * ports.settings().timeoutMillis());
         long retryMillis = isByMembers && !isManual ? ports.settings().timeoutMillis() : votesMillis * 2;
-        boolean hasChanged = manual && !isManual || isByMembers != electorate.isByMembers();
-        if (isPlanned && (epoch != 0 && now - askedMillis > retryMillis || hasChanged)) {
+        boolean hasChanged = (manual && !isManual) || isByMembers != electorate.isByMembers();
+        if (isPlanned && ((epoch != 0 && now - askedMillis > retryMillis) || hasChanged)) {
             end();
         }
         isByMembers = electorate.isByMembers();
@@ -169,6 +166,19 @@ final class Election {
                 ask(former);
             }
         }
+    }
+
+    /**
+     * A node that returns from a partition may have flagged its new primary as failed while it was away. It first gives
+     * that primary the time to answer a ping.
+     */
+    private boolean mayReplace(Member former) {
+        long followedMillis = role.followedMillis();
+        boolean isFlagOutdated = former.failedMillis < followedMillis
+                && ports.nowMillis() - followedMillis < 2 * ports.settings().timeoutMillis();
+        return former.is(NodeFlag.FAILED)
+                && !isFlagOutdated
+                && !ports.settings().neverFailsOver();
     }
 
     /** Returns the grounds for a promotion, or null if this replica may not request votes yet. */
@@ -289,7 +299,7 @@ final class Election {
         if (epoch == 0
                 || isWon
                 || former == null
-                || !voter.isVoter() && !isByMembers
+                || (!voter.isVoter() && !isByMembers)
                 || header.currentEpoch() < epoch) {
             return;
         }

@@ -163,7 +163,7 @@ final class FailureDetector {
                     && isWaited
                     && now - link.createdMillis > timeout
                     && now - member.pingSentMillis > timeout / 2
-                    && silentMillis > timeout / 2) {
+                    && (silentMillis > timeout / 2 || link.wire() == null)) {
                 member.unlink(); // Reconnect, in case only the connection is broken.
             } else if (link != null
                     && link.wire() != null
@@ -237,7 +237,7 @@ final class FailureDetector {
             partitionedMillis = now;
             return State.MINORITY;
         }
-        if (voters == 0 || covered < Topology.SLOTS && ports.settings().needsFullCoverage()) {
+        if (voters == 0 || (covered < Topology.SLOTS && ports.settings().needsFullCoverage())) {
             return State.NOT_COVERED;
         }
         boolean isJustStarted = partitionedMillis - startedMillis < WRITABLE_AFTER_MILLIS;

@@ -24,6 +24,9 @@ final class Heartbeats {
     private static final long MAX_CLOCK_SKEW_MILLIS = 500;
     private static final long MAX_FORGOTTEN_SECONDS = 60;
 
+    /** Each node that passes a ban on rounds its duration up to whole seconds. */
+    private static final long FORGOTTEN_ROUNDING_MILLIS = 2_000;
+
     private final Members members;
     private final NodePorts ports;
     private final Messenger messenger;
@@ -118,7 +121,7 @@ final class Heartbeats {
 
     private void greeted(Member member, Header header) {
         members.rename(member, header.sender());
-        members.unban(header.sender());
+        member.readmittedMillis = members.unban(header.sender()) ? ports.nowMillis() : 0;
         member.set(NodeFlag.HANDSHAKE, false);
         member.heardMillis = ports.nowMillis();
         LOG.info("handshake completed node={} id={}", member, member.id());
@@ -212,13 +215,21 @@ final class Heartbeats {
                     && member != members.myself()
                     && member != members.myPrimary()
                     && member != sender
-                    && !members.mayTake(member)) {
+                    && !members.mayTake(member)
+                    && !isReadmitted(member, forgotten)) {
                 LOG.info("node forgotten through gossip node={} by={}", member, sender);
                 members.remove(member);
                 long seconds = Math.max(1, Math.min(MAX_FORGOTTEN_SECONDS, forgotten.seconds()));
                 members.ban(forgotten.id(), ports.nowMillis() + seconds * 1000);
             }
         }
+    }
+
+    /** Other nodes repeat a CLUSTER FORGET for a minute, which must not undo a later CLUSTER MEET. */
+    private boolean isReadmitted(Member member, Extensions.Forgotten forgotten) {
+        long forgottenMillis = ports.nowMillis()
+                - 1000 * (MAX_FORGOTTEN_SECONDS - Math.min(MAX_FORGOTTEN_SECONDS, forgotten.seconds()));
+        return member.readmittedMillis != 0 && forgottenMillis < member.readmittedMillis + FORGOTTEN_ROUNDING_MILLIS;
     }
 
     private void gossip(Member sender, Gossip gossip) {

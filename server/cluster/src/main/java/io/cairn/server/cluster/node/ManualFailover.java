@@ -9,14 +9,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Both sides of a manual failover. The primary pauses writes and reports its replication offset; the replica requests
- * votes as soon as it has applied exactly that offset. Both sides abort after five seconds. The replica starts it, unless
+ * votes as soon as it has applied exactly that offset. Both sides abort after {@code cluster-manual-failover-timeout}. The replica starts it, unless
  * the primary {@linkplain Resignation resigns}.
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
 final class ManualFailover {
     private static final Logger LOG = LoggerFactory.getLogger(ManualFailover.class);
-    static final long TIMEOUT_MILLIS = 5_000;
 
     /** How the replica takes over. */
     enum Mode {
@@ -56,13 +55,15 @@ final class ManualFailover {
     void begin(Member primary, Mode how) {
         start(primary, how);
         if (how == Mode.COORDINATED) {
+            // Right after another failover, the primary and the voters may not know whose replica this node is.
+            messenger.broadcastPong(members.others());
             messenger.plain(primary, BusMessage.Type.MFSTART);
         }
     }
 
     private void start(Member primary, Mode how) {
         end();
-        untilMillis = ports.nowMillis() + TIMEOUT_MILLIS;
+        untilMillis = ports.nowMillis() + ports.settings().manualFailoverMillis();
         mode = how;
         LOG.info("manual failover started primary={} forced={}", primary, how != Mode.COORDINATED);
     }
@@ -91,7 +92,7 @@ final class ManualFailover {
 
     private void pause(Member by, Runnable announce) {
         end();
-        untilMillis = ports.nowMillis() + TIMEOUT_MILLIS;
+        untilMillis = ports.nowMillis() + ports.settings().manualFailoverMillis();
         successor = by;
         long until = untilMillis;
         LOG.info("manual failover: pausing writes for replica={}", by);
@@ -126,6 +127,11 @@ final class ManualFailover {
         return successor != null;
     }
 
+    /** Returns whether this primary has paused its writes and told its successor. */
+    boolean isPaused() {
+        return messenger.isPaused;
+    }
+
     boolean isSuccessor(Member replica) {
         return successor == replica;
     }
@@ -142,7 +148,7 @@ final class ManualFailover {
         if (replica != null && !members.myself().isPrimary()) {
             end();
         } else if (ports.nowMillis() > untilMillis) {
-            LOG.warn("manual failover timed out after {} ms", TIMEOUT_MILLIS);
+            LOG.warn("manual failover timed out after {} ms", ports.settings().manualFailoverMillis());
             end();
         } else if (replica != null && messenger.isPaused && !replica.is(NodeFlag.FAILED)) {
             messenger.heartbeat(replica.link, BusMessage.Type.PING);

@@ -66,6 +66,12 @@ final class Member {
     /** When its last message arrived, if that asked for a successor to this node's primary; otherwise 0. */
     long seekingMillis;
 
+    /** Whether its storage would take the writes of a primary, unless its last message says otherwise. */
+    boolean canLead = true;
+
+    /** When CLUSTER MEET added it again shortly after it was forgotten; otherwise 0. */
+    long readmittedMillis;
+
     long failedMillis;
     long votedMillis;
     long offset;
@@ -263,6 +269,14 @@ final class Member {
         link = null;
         if (old != null) {
             old.close();
+        }
+    }
+
+    /** Closes both links, so that both nodes connect and ping again. */
+    void disconnect() {
+        unlink();
+        if (inbound != null) {
+            inbound.close();
         }
     }
 

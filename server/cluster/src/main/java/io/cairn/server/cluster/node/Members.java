@@ -197,8 +197,9 @@ final class Members {
         bannedUntilMillis.put(id, untilMillis);
     }
 
-    void unban(String id) {
-        bannedUntilMillis.remove(id);
+    /** Lifts the ban of a node, and returns whether there was one. */
+    boolean unban(String id) {
+        return bannedUntilMillis.remove(id) != null;
     }
 
     /** Returns the banned nodes, each with the time at which its ban expires. */

@@ -158,6 +158,11 @@ final class Messenger {
         }
     }
 
+    /** Drops the queued messages. */
+    void discard() {
+        outbox.clear();
+    }
+
     private void send(@Nullable Link link, BusMessage message) {
         if (link != null && link.wire() != null && outbox.size() < MAX_QUEUED) {
             outbox.add(new Outgoing(link, message));
@@ -223,6 +228,9 @@ final class Messenger {
         marks.addAll(more);
         if (isPaused) {
             marks.add(Mark.PAUSED);
+        }
+        if (!ports.canLead()) {
+            marks.add(Mark.UNWRITABLE);
         }
         if (members.seeksSuccessor(ports.nowMillis(), settings.timeoutMillis())) {
             marks.add(Mark.SEEKS_SUCCESSOR);

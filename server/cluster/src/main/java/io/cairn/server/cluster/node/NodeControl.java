@@ -92,7 +92,7 @@ public final class NodeControl implements ClusterControl {
         List<BusLink> nextLinks = new ArrayList<>();
         for (Member member : machine.members().all()) {
             Link link = member.link;
-            boolean isConnected = member == machine.members().myself() || link != null && link.wire() != null;
+            boolean isConnected = member == machine.members().myself() || (link != null && link.wire() != null);
             nextLiveness.put(
                     member.id(),
                     new Liveness(
@@ -321,9 +321,9 @@ public final class NodeControl implements ClusterControl {
      * a few seconds at most.
      */
     public boolean resign() {
-        // The machine does not tick while this node is unable to commit.
+        // The machine does not tick while this node is silent.
         return machine.resign()
-                .completeOnTimeout(false, ManualFailover.TIMEOUT_MILLIS + 1_000, TimeUnit.MILLISECONDS)
+                .completeOnTimeout(false, Resignation.TIMEOUT_MILLIS + 1_000, TimeUnit.MILLISECONDS)
                 .join();
     }
 

@@ -66,8 +66,11 @@ public interface NodePorts {
     /** Returns the time since this replica was last known to be in sync with its primary. */
     long dataAgeMillis();
 
-    /** Returns how long the node has been unable to commit, including while loading; 0 if it can commit. */
+    /** Returns how long the node has been loading, or how long its storage has taken no writes; 0 if it takes them. */
     long stuckMillis();
+
+    /** Returns whether the node has its data, and its storage would take the writes of a primary. */
+    boolean canLead();
 
     /** Starts replicating from the given primary. Of several pending role changes, the last one wins. */
     void follow(String ip, int port);
@@ -81,7 +84,7 @@ public interface NodePorts {
     /** Returns whether this replica may lack committed writes, for example because it has never reached its primary. */
     boolean mayLackCommittedWrites();
 
-    /** Returns whether this replica has a corrupt data file, or is a member of a quorum and too slow to promote. */
+    /** Returns whether this replica is corrupt or cannot write, or is a member of a quorum and too slow to promote. */
     boolean isLastResort();
 
     /** Durably stops acknowledging the primaries of earlier epochs. Afterwards {@link #report} shows the result. */

@@ -6,6 +6,7 @@ package io.cairn.server.cluster.node;
  * <p><i>Immutable.</i>
  *
  * @param timeoutMillis the time after which an unresponsive node is considered to be failing
+ * @param manualFailoverMillis the time after which a manual failover is aborted
  * @param ip the announced address; if empty, peers use the address that they see
  * @param isSecure whether the cluster bus uses TLS
  * @param port the announced client port, which uses TLS if the bus does; 0 for none
@@ -17,6 +18,7 @@ package io.cairn.server.cluster.node;
  */
 public record NodeSettings(
         long timeoutMillis,
+        long manualFailoverMillis,
         String ip,
         boolean isSecure,
         int port,
@@ -32,6 +34,6 @@ public record NodeSettings(
         boolean followsSecondPort) {
     /** Selects the port of a primary to which its replicas connect. */
     public int replicationPort(int ofPrimary, int secondOfPrimary) {
-        return followsSecondPort && secondOfPrimary > 0 || ofPrimary == 0 ? secondOfPrimary : ofPrimary;
+        return (followsSecondPort && secondOfPrimary > 0) || ofPrimary == 0 ? secondOfPrimary : ofPrimary;
     }
 }

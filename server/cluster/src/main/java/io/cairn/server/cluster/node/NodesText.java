@@ -105,7 +105,7 @@ final class NodesText {
         out.append(' ').append(primary == null ? "-" : primary.id());
         out.append(' ').append(member.pingSentTimestamp(clock)).append(' ').append(member.pongReceivedTimestamp(clock));
         out.append(' ').append(member.configEpoch());
-        boolean isConnected = member == members.myself() || member.link != null && member.link.wire() != null;
+        boolean isConnected = member == members.myself() || (member.link != null && member.link.wire() != null);
         out.append(isConnected ? " connected" : " disconnected");
         BitSet slots = (BitSet) member.slots.clone();
         slots.andNot(members.doubtful); // After a restart, any claim to these slots must be accepted.

@@ -97,7 +97,7 @@ final class Operator {
         require(primary != myself, "Can't replicate myself");
         require(!primary.isReplica(), "I can only replicate a master, not a replica.");
         require(
-                myself.isReplica() || myself.slots.isEmpty() && ports.slots().isEmpty(),
+                myself.isReplica() || (myself.slots.isEmpty() && ports.slots().isEmpty()),
                 "To set a master the node must be empty and without assigned slots.");
         if (myself.primary() != primary) {
             manualFailover.end();

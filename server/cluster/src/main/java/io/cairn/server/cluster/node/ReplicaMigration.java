@@ -55,7 +55,7 @@ final class ReplicaMigration {
                     orphan);
             leave(false);
             role.follow(orphan);
-        } else if (orphan == null || now - leavingMillis > LEAVE_MILLIS && isLeaving) {
+        } else if (orphan == null || (now - leavingMillis > LEAVE_MILLIS && isLeaving)) {
             leave(false);
         } else if (now - leavingMillis > RETRY_MILLIS) {
             leavingMillis = now;
@@ -73,7 +73,7 @@ final class ReplicaMigration {
     /** Returns whether neither a commit nor an election can depend on this replica. */
     private boolean hasLeftQuorum() {
         Report own = ports.report();
-        return !own.isSynchronous() || own.membership() != null && !own.isMember();
+        return !own.isSynchronous() || (own.membership() != null && !own.isMember());
     }
 
     /** Returns the primary that this replica should migrate to, or null. */
@@ -113,7 +113,7 @@ final class ReplicaMigration {
         if (!own.isSynchronous()) {
             return false;
         }
-        if (membership == null || membership.previous() != null && !isLeaving || primary.isFailing()) {
+        if (membership == null || (membership.previous() != null && !isLeaving) || primary.isFailing()) {
             return true;
         }
         Quorum quorum = membership.current();

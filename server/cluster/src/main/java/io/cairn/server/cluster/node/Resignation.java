@@ -18,6 +18,13 @@ import org.slf4j.LoggerFactory;
 final class Resignation {
     private static final Logger LOG = LoggerFactory.getLogger(Resignation.class);
 
+    /** How long a shutdown waits for a successor. */
+    static final long TIMEOUT_MILLIS = 5_000;
+
+    /** Orders replicas from the worst successor to the best. */
+    static final Comparator<Member> PREFERENCE =
+            Comparator.comparing(Resignation::offersPromotion).thenComparingLong(member -> member.offset);
+
     private final Members members;
     private final NodePorts ports;
     private final Electorate electorate;
@@ -46,7 +53,7 @@ final class Resignation {
                 return CompletableFuture.completedFuture(false);
             }
             outcome = new CompletableFuture<>();
-            untilMillis = ports.nowMillis() + ManualFailover.TIMEOUT_MILLIS;
+            untilMillis = ports.nowMillis() + TIMEOUT_MILLIS;
             tick();
         }
         return outcome;
@@ -69,7 +76,7 @@ final class Resignation {
                 && members.replicated.targets().isEmpty()) { // A slot handover must end first.
             candidates.stream()
                     .filter(member -> member.primary() == members.myself()) // Just after a failover, none may be yet.
-                    .max(Comparator.comparing(Resignation::offersPromotion).thenComparingLong(member -> member.offset))
+                    .max(PREFERENCE)
                     .ifPresent(manualFailover::offer);
         }
     }
@@ -84,7 +91,7 @@ final class Resignation {
                 && link.wire() != null;
     }
 
-    /** A replica that is corrupt or slow to promote makes no such offer. */
+    /** A replica that is corrupt, cannot write or is slow to promote makes no such offer. */
     private static boolean offersPromotion(Member member) {
         ShardState state = member.state;
         return state != null && state.report().eligibility() == Eligibility.ELIGIBLE;

@@ -2,6 +2,7 @@ package io.cairn.server.cluster.node;
 
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.bus.OpenSlots;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,6 +22,7 @@ final class Role {
     private final NodePorts ports;
     private final Messenger messenger;
     private String followed = "";
+    private long followedMillis;
     private long changes;
     private boolean isLeading;
 
@@ -36,6 +38,7 @@ final class Role {
         LOG.info("this node is now a replica primary={} slots={}", primary, myself.slots.cardinality());
         changes++;
         isLeading = false;
+        followedMillis = ports.nowMillis();
         members.ownAll(myself, null);
         if (!myself.shard().equals(primary.shard())) {
             members.replicated = OpenSlots.NONE;
@@ -48,6 +51,7 @@ final class Role {
         members.taken.clear();
         members.importing.clear();
         members.bind();
+        messenger.broadcastPong(List.of(primary)); // It admits only the nodes of its shard to the quorum.
         followAddress();
     }
 
@@ -66,6 +70,11 @@ final class Role {
         } else {
             followAddress();
         }
+    }
+
+    /** Returns when this node last began to follow another primary, or 0 if it has not since it started. */
+    long followedMillis() {
+        return followedMillis;
     }
 
     /** Repeats the request to replicate, which starts a full resync if the data is corrupt or has diverged. */

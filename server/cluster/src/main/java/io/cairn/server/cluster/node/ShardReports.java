@@ -98,7 +98,7 @@ final class ShardReports implements Candidacy.Transport {
     /** Sends this node's state every second, and on every tick while a failover or a slot migration depends on it. */
     void tick(boolean isSecond) {
         Member primary = members.myself().primary();
-        if (isSecond || candidacy() != null || !areOpenSlotsReplicated || primary != null && primary.isFailing()) {
+        if (isSecond || candidacy() != null || !areOpenSlotsReplicated || (primary != null && primary.isFailing())) {
             send();
         }
     }
@@ -113,7 +113,7 @@ final class ShardReports implements Candidacy.Transport {
         for (Member member : members.others()) {
             ShardState state = recent(member);
             boolean isMember = membership != null && membership.contains(member.id()) && isInShard(member);
-            if (isMember || state != null && state.report().isSynchronous()) {
+            if (isMember || (state != null && state.report().isSynchronous())) {
                 to.add(member);
             }
         }
@@ -217,6 +217,9 @@ final class ShardReports implements Candidacy.Transport {
         isFencing = true;
         ports.fence(epoch, () -> {
             isFencing = false;
+            if (epoch.isAfter(own().fence())) {
+                candidacy.withdraw(); // The fence could not be stored, so a candidate must start over.
+            }
             send();
         });
     }
@@ -246,7 +249,7 @@ final class ShardReports implements Candidacy.Transport {
 
     /** Called after every event, before the topology is published: replicates a change of the open slots. */
     void settle(boolean isChanged) {
-        if (ports.isLoading() || !isChanged && areOpenSlotsReplicated && sent.equals(members.replicated)) {
+        if (ports.isLoading() || (!isChanged && areOpenSlotsReplicated && sent.equals(members.replicated))) {
             return;
         }
         Report own = ports.report();

@@ -31,7 +31,7 @@ final class SlotClaims {
 
     /** Applies another primary's claim to slots. */
     void claimed(Member by, long epoch, BitSet slots) {
-        if (by == members.myself() || slots.equals(by.slots) && !members.doubtful.intersects(slots)) {
+        if (by == members.myself() || (slots.equals(by.slots) && !members.doubtful.intersects(slots))) {
             return;
         }
         BitSet confirmed = (BitSet) by.slots.clone();
@@ -158,7 +158,7 @@ final class SlotClaims {
         }
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             Member owner = members.owner(slot);
-            if (owner == null || owner == sender || owner == primary && !owner.is(NodeFlag.FAILED)) {
+            if (owner == null || owner == sender || (owner == primary && !owner.is(NodeFlag.FAILED))) {
                 continue;
             }
             if (owner.configEpoch() > epoch) {

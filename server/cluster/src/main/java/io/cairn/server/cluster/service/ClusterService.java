@@ -1,6 +1,8 @@
 package io.cairn.server.cluster.service;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.StorageWatch;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.Replication;
 import io.cairn.replication.quorum.Epoch;
@@ -32,6 +34,7 @@ import io.cairn.server.tls.Tls;
 import io.cairn.wal.Threads;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -66,6 +69,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private static final long TICK_MILLIS = 100;
     private static final long DROP_PAUSE_MILLIS = 4;
     private static final long DROP_RETRY_MILLIS = 1_000;
+    private static final long STORAGE_RETRY_MILLIS = 1_000;
     private static final long QUORUM_POLL_MILLIS = 2;
 
     /** How long a new primary holds writes, instead of refusing them, while its replicas connect. */
@@ -83,7 +87,6 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private final NodesFile file;
     private final BusNetwork network;
     private final NodeControl control;
-    private final CommitWatch commits;
     private final AtomicLong roleChanges = new AtomicLong();
     private final CountDownLatch loading = new CountDownLatch(1);
     private volatile long startedMillis;
@@ -117,7 +120,6 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         this.broker = broker;
         this.pause = pause;
         this.slots = new KeyspaceSlots(engine.context());
-        commits = new CommitWatch(engine);
         directives = new ClusterSettings(configuration);
         directives.requireNoPrimary();
         Path path = directives.nodesFile();
@@ -263,6 +265,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         long bus = configuration.number(ClusterDirectives.PORT);
         return new NodeSettings(
                 configuration.number(ClusterDirectives.NODE_TIMEOUT),
+                configuration.number(ClusterDirectives.MANUAL_FAILOVER_TIMEOUT),
                 configuration.text(ClusterDirectives.ANNOUNCE_IP),
                 isSecure,
                 isSecure ? secure : plain,
@@ -338,30 +341,43 @@ public final class ClusterService implements NodePorts, AutoCloseable {
 
     @Override
     public long stuckMillis() {
-        return isLoading() ? nowMillis() - startedMillis : commits.stuckMillis(nowMillis());
+        return isLoading() ? nowMillis() - startedMillis : engine.storageWatch().faultMillis();
+    }
+
+    @Override
+    public boolean canLead() {
+        return !isLoading() && engine.storageWatch().canLead(StorageWatch.SUCCESSOR_TOLERANCE_MILLIS);
     }
 
     @Override
     public void follow(String ip, int port) {
-        long change = roleChanges.incrementAndGet();
-        run(() -> {
-            if (change == roleChanges.get()) {
-                replication.get().follow(ip, port);
-            }
-        });
+        changeRole(0, roleChanges.incrementAndGet(), () -> replication.get().follow(ip, port));
     }
 
     @Override
     public void promote(Promotion promotion, Runnable promoted) {
-        long change = roleChanges.incrementAndGet();
-        run(() -> {
-            if (change == roleChanges.get()) {
-                promote(replication.get(), promotion);
-                if (control.doMembersVote()) {
-                    quorumDeadlineMillis = nowMillis() + QUORUM_WAIT_MILLIS;
-                    updatePause();
+        changeRole(0, roleChanges.incrementAndGet(), () -> {
+            promote(replication.get(), promotion);
+            if (control.doMembersVote()) {
+                quorumDeadlineMillis = nowMillis() + QUORUM_WAIT_MILLIS;
+                updatePause();
+            }
+            done(promoted);
+        });
+    }
+
+    /** The state machine asks only once, so a change is repeated until the storage works or a later one replaces it. */
+    private void changeRole(long inMillis, long change, Runnable work) {
+        run(inMillis, () -> {
+            try {
+                if (change == roleChanges.get()) {
+                    work.run();
                 }
-                done(promoted);
+            } catch (StorageException | UncheckedIOException e) {
+                if (inMillis == 0) {
+                    LOG.error("cannot change the role of this node, retrying every second", e);
+                }
+                changeRole(STORAGE_RETRY_MILLIS, change, work);
             }
         });
     }
@@ -415,10 +431,14 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     @Override
     public void fence(Epoch epoch, Runnable fenced) {
         run(() -> {
+            long delayMillis = STORAGE_RETRY_MILLIS; // The state machine repeats a failed attempt as soon as it ends.
             try {
                 replication.get().voter().fence(epoch);
+                delayMillis = 0;
+            } catch (UncheckedIOException e) {
+                LOG.error("cannot take part in an election, retrying reason=\"{}\"", e.getMessage());
             } finally {
-                done(fenced);
+                run(delayMillis, () -> done(fenced));
             }
         });
     }

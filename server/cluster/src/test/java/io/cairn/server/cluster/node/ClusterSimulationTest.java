@@ -10,6 +10,7 @@ import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.node.OperatorEvents.Event;
+import io.cairn.server.cluster.node.SimulatedNode.Disk;
 import io.cairn.testing.Seeded;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -21,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Simulates up to twelve nodes with network partitions, crashes, lost WAL tails, slow or stuck disks, process stalls,
+ * Simulates up to twelve nodes with network partitions, crashes, lost WAL tails, slow or faulty disks, process stalls,
  * manual failovers and slot migrations. After each step it checks that votes and epochs were durable before they were
  * sent (the simulated nodes assert this), that no node voted twice in an epoch, and that a primary in a minority
  * partition accepts no writes. Once the faults stop, the cluster must recover: all nodes agree on the owner of each
@@ -570,7 +571,7 @@ class ClusterSimulationTest {
             case 6 -> node.stop(random.nextInt(8_000));
             case 7 -> {
                 node.slowMillis = 1 + random.nextInt(1_000);
-                node.stick(random.nextBoolean());
+                node.disk(random.nextBoolean() ? Disk.GOOD : Disk.values()[random.nextInt(Disk.values().length)]);
             }
             case 8 -> {
                 if (node.isUp() && !node.isStopped()) {
@@ -629,7 +630,7 @@ class ClusterSimulationTest {
             for (SimulatedNode other : world.nodes) {
                 boolean isReached = other.isUp()
                         && !other.isStopped()
-                        && other.stuckMillis() <= SimulatedNode.TIMEOUT_MILLIS
+                        && (!other.isLoading() || other.stuckMillis() <= SimulatedNode.TIMEOUT_MILLIS)
                         && world.reach(node, other);
                 if (!isRunning || isReached) {
                     reachedMillis[node.number][other.number] = now;

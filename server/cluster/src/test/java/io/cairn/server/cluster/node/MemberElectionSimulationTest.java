@@ -262,9 +262,12 @@ class MemberElectionSimulationTest {
         }
         assertFalse(node(0).machine().doMembersVote());
         cluster.await("a replica takes over", () -> isPrimary(3) || isPrimary(6));
-        long epoch = node(isPrimary(3) ? 3 : 6).topology().myself().configEpoch();
+        SimulatedNode successor = node(isPrimary(3) ? 3 : 6);
+        cluster.await("the successor leads", successor.replication::isAvailable);
+        Epoch epoch = successor.report().fence();
         cluster.recover();
-        assertTrue(cluster.primaryOf(node(0)).topology().myself().configEpoch() >= epoch, "the election counts");
+        assertEquals(successor, cluster.primaryOf(node(0)), "the election counts");
+        assertEquals(epoch, successor.report().fence(), "the former primary does not fence its successor");
     }
 
     @Seeded(runs = 2)

@@ -9,9 +9,11 @@ import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.Topology;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * A simulated cluster with {@code min-replicas-to-ack} above 0, its clients and its faults. Every
@@ -62,16 +64,40 @@ final class SimulatedCluster {
     }
 
     void await(String what, BooleanSupplier condition) {
-        for (int i = 0; i < 600 && !condition.getAsBoolean(); i++) {
+        await(what, 60_000, condition);
+    }
+
+    void await(String what, long withinMillis, BooleanSupplier condition) {
+        for (int i = 0; i < withinMillis / 100 && !condition.getAsBoolean(); i++) {
             run(100);
         }
         assertTrue(condition.getAsBoolean(), () -> what + describe());
     }
 
+    /** Requires that every slot with keys accepts a new write, and commits it, within a time. */
+    void requireCommits(String when, long withinMillis) {
+        long first = world.writes;
+        await("every shard commits a write " + when, withinMillis, () -> {
+            SimulatedNode[] committers = new SimulatedNode[KEYED_SLOTS];
+            for (SimulatedNode node : world.nodes) {
+                for (int i = 0; i < KEYED_SLOTS; i++) {
+                    int slot = i * (Topology.SLOTS / KEYED_SLOTS);
+                    if (node.isServing()
+                            && node.topology().isPlain(slot)
+                            && node.replication.hasCommittedSince(first)) {
+                        committers[i] = node;
+                    }
+                }
+            }
+            return Stream.of(committers).allMatch(Objects::nonNull);
+        });
+    }
+
     private String describe() {
         StringBuilder text = new StringBuilder();
         for (SimulatedNode node : world.nodes) {
-            text.append("\n" + node.number + " " + node.topology().state() + " of "
+            text.append("\n" + node.number + (node.isUp() ? " " : " down ") + node.disk() + " "
+                    + node.topology().state() + " of "
                     + node.topology().myself().primaryId() + " " + node.replication.leader.status() + " "
                     + node.replication.voter.report().encode());
         }
@@ -244,7 +270,7 @@ final class SimulatedCluster {
     }
 
     /** The promise does not cover the loss of all copies of a write, so only one copy is lost at a time. */
-    private boolean isEveryCopyIntact() {
+    boolean isEveryCopyIntact() {
         return world.nodes.stream().allMatch(node -> {
             Report report = node.replication.voter.report();
             Membership membership = report.membership();

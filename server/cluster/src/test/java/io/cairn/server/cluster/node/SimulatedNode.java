@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,17 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedNode implements NodePorts {
     static final long TIMEOUT_MILLIS = 2_000;
     private static final int FIRST_PORT = 7000;
+
+    /** The state of the node's volume, which a restart of the process does not change. */
+    enum Disk {
+        GOOD,
+        /** Every write blocks, and so does everything that waits for a commit. */
+        HUNG,
+        /** Every write fails. */
+        FAILING,
+        /** Below {@code min-free-disk-bytes}: the WAL takes nothing, but small files can be written. */
+        FULL
+    }
 
     /** A write of a client. */
     record Write(int slot, long number) {}
@@ -54,8 +66,10 @@ final class SimulatedNode implements NodePorts {
     private boolean isPaused;
     private boolean isLoading;
     private long startedMillis;
-    private long stuckSinceMillis;
+    private Disk disk = Disk.GOOD;
+    private long faultSinceMillis;
     private long roleChanges;
+    private long pauses;
     private long savesAtMillis;
     private long savesBegun;
     private long savesDone;
@@ -87,6 +101,9 @@ final class SimulatedNode implements NodePorts {
     /** Whether the configuration file lacks {@code min-replicas-to-ack}. */
     boolean hasOutdatedConfiguration;
 
+    /** Whether storing a fence fails, although the disk shows no other fault. */
+    boolean failsToFence;
+
     /** Whether a data file is corrupt. */
     boolean isCorrupt;
 
@@ -111,7 +128,6 @@ final class SimulatedNode implements NodePorts {
         life++;
         long mine = life;
         isPaused = false;
-        stuckSinceMillis = 0;
         isLoading = true;
         Members members;
         try {
@@ -132,7 +148,7 @@ final class SimulatedNode implements NodePorts {
 
     private void load(long mine) {
         if (machine != null && life == mine) {
-            if (isStopped()) {
+            if (isStopped() || !canStore()) {
                 world.after(SimulatedWorld.TICK_MILLIS, () -> load(mine));
             } else {
                 isLoading = false;
@@ -218,8 +234,23 @@ final class SimulatedNode implements NodePorts {
         return world.nowMillis() < stoppedUntilMillis;
     }
 
-    void stick(boolean isStuck) {
-        stuckSinceMillis = isStuck ? world.nowMillis() : 0;
+    void disk(Disk next) {
+        faultSinceMillis = disk == Disk.GOOD ? world.nowMillis() : faultSinceMillis;
+        disk = next;
+    }
+
+    Disk disk() {
+        return disk;
+    }
+
+    /** Returns whether the cluster config file and the quorum state can be written. */
+    boolean canStore() {
+        return disk == Disk.GOOD || disk == Disk.FULL;
+    }
+
+    /** Returns whether the event loops run, which feed the replicas. */
+    boolean canFeed() {
+        return isServing() && disk != Disk.HUNG;
     }
 
     boolean isUp() {
@@ -261,7 +292,7 @@ final class SimulatedNode implements NodePorts {
                 || isLoading
                 || isReplica
                 || isPaused
-                || stuckSinceMillis != 0
+                || disk != Disk.GOOD
                 || isSynchronous() && !replication.isAvailable()
                 || !topology.isPlain(slot)) {
             return false;
@@ -275,13 +306,13 @@ final class SimulatedNode implements NodePorts {
     private void copy() {
         SimulatedNode from = world.at(sourceIp);
         if (isSynchronous()) {
-            if (!isLoading && stuckSinceMillis == 0) {
+            if (!isLoading && disk != Disk.HUNG) {
                 replication.tick(from);
             }
         } else if (isReplica
                 && !isLoading
                 && from != null
-                && stuckSinceMillis == 0
+                && disk == Disk.GOOD
                 && from.machine != null
                 && !from.isLoading
                 && !from.isStopped()
@@ -292,7 +323,7 @@ final class SimulatedNode implements NodePorts {
     }
 
     void sends(BusMessage message) {
-        assertTrue(!isStopped() && stuckMillis() <= TIMEOUT_MILLIS, "it should be silent");
+        assertTrue(!isStopped() && (!isLoading || stuckMillis() <= TIMEOUT_MILLIS), "it should be silent");
         if (message.type() == BusMessage.Type.AUTH_ACK) {
             assertTrue(message.header().currentEpoch() <= onDisk("lastVoteEpoch"), "the vote is on disk");
         }
@@ -345,16 +376,20 @@ final class SimulatedNode implements NodePorts {
     }
 
     void later(long millis, Runnable callback) {
-        later(millis, false, callback);
+        later(millis, () -> true, callback);
     }
 
-    /** @param needsData whether it waits until the data is there */
-    private void later(long millis, boolean needsData, Runnable callback) {
+    /** Runs work of the {@code cluster-role} thread, which needs the data and may wait for a commit. */
+    private void onRoleThread(long millis, Runnable callback) {
+        later(millis, () -> !isLoading && disk != Disk.HUNG, callback);
+    }
+
+    private void later(long millis, BooleanSupplier isPossible, Runnable callback) {
         long mine = life;
         world.after(millis, () -> {
             if (machine != null && life == mine) {
-                if (isStopped() || needsData && isLoading) {
-                    later(SimulatedWorld.TICK_MILLIS, needsData, callback);
+                if (isStopped() || !isPossible.getAsBoolean()) {
+                    later(SimulatedWorld.TICK_MILLIS, isPossible, callback);
                 } else {
                     machine.resume(callback);
                 }
@@ -376,6 +411,7 @@ final class SimulatedNode implements NodePorts {
     public NodeSettings settings() {
         return new NodeSettings(
                 timeoutMillis,
+                5_000,
                 announcedIp,
                 false,
                 port(),
@@ -403,7 +439,7 @@ final class SimulatedNode implements NodePorts {
     public void save(String text, boolean shows, Runnable done) {
         savesAtMillis = Math.max(savesAtMillis, world.nowMillis() + world.random.nextInt(slowMillis));
         long save = ++savesBegun;
-        later(savesAtMillis - world.nowMillis(), () -> {
+        later(savesAtMillis - world.nowMillis(), this::canStore, () -> {
             if (save > savesDone) {
                 savesDone = save;
                 saved = text;
@@ -473,14 +509,21 @@ final class SimulatedNode implements NodePorts {
 
     @Override
     public long stuckMillis() {
-        long sinceMillis = isLoading ? startedMillis : stuckSinceMillis;
-        return sinceMillis == 0 ? 0 : world.nowMillis() - sinceMillis;
+        if (isLoading) {
+            return world.nowMillis() - startedMillis;
+        }
+        return disk == Disk.GOOD ? 0 : world.nowMillis() - Math.max(faultSinceMillis, startedMillis);
+    }
+
+    @Override
+    public boolean canLead() {
+        return !isLoading && (disk == Disk.GOOD || (disk == Disk.HUNG && stuckMillis() <= 1_000));
     }
 
     @Override
     public void follow(String ip, int port) {
         long change = ++roleChanges;
-        later(world.random.nextInt(50), true, () -> {
+        onRoleThread(world.random.nextInt(50), () -> {
             if (change == roleChanges) {
                 isReplica = true;
                 replication.follow();
@@ -492,7 +535,7 @@ final class SimulatedNode implements NodePorts {
     @Override
     public void promote(Promotion promotion, Runnable promoted) {
         long change = ++roleChanges;
-        later(world.random.nextInt(50), true, () -> {
+        later(world.random.nextInt(50), () -> !isLoading && canStore(), () -> {
             if (change == roleChanges) {
                 isReplica = false;
                 sourceIp = "";
@@ -521,7 +564,7 @@ final class SimulatedNode implements NodePorts {
 
     @Override
     public boolean isLastResort() {
-        return isCorrupt;
+        return isCorrupt || disk != Disk.GOOD;
     }
 
     @Override
@@ -531,15 +574,17 @@ final class SimulatedNode implements NodePorts {
 
     @Override
     public void fence(Epoch epoch, Runnable fenced) {
-        later(world.random.nextInt(slowMillis), true, () -> {
-            replication.voter.fence(epoch);
+        onRoleThread(world.random.nextInt(slowMillis), () -> {
+            if (canStore() && !failsToFence) {
+                replication.voter.fence(epoch);
+            }
             fenced.run();
         });
     }
 
     @Override
     public void drop(BitSet slots, Runnable dropped) {
-        later(world.random.nextInt(50), true, () -> {
+        onRoleThread(world.random.nextInt(50), () -> {
             log.removeIf(write -> !isSynchronous() && slots.get(write.slot));
             dropped.run();
         });
@@ -547,15 +592,17 @@ final class SimulatedNode implements NodePorts {
 
     @Override
     public void pause(Runnable paused) {
-        later(world.random.nextInt(50), true, () -> {
-            isPaused = true;
+        long pause = ++pauses;
+        onRoleThread(world.random.nextInt(50), () -> {
+            isPaused |= pause == pauses; // In a server, the calls take effect in their order.
             paused.run();
         });
     }
 
     @Override
     public void resume() {
-        later(0, true, () -> isPaused = false);
+        long pause = ++pauses;
+        onRoleThread(0, () -> isPaused &= pause != pauses);
     }
 
     @Override

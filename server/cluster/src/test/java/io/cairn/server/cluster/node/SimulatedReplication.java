@@ -7,10 +7,15 @@ import io.cairn.replication.quorum.Follower;
 import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.LocalNode;
+import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.Report;
+import io.cairn.replication.quorum.Survival;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.replication.quorum.VoterState;
+import io.cairn.server.cluster.node.SimulatedNode.Disk;
 import io.cairn.server.cluster.node.SimulatedNode.Write;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -130,6 +135,30 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
         return committed >= offset;
     }
 
+    /** Returns whether this node has committed a write whose number is at least the given one. */
+    boolean hasCommittedSince(long number) {
+        return committed > 0
+                && committed <= node.log().size()
+                && node.log().get(committed - 1).number() >= number;
+    }
+
+    /** Returns whether this is a primary that accepts writes and reports no obstacle to a failover. */
+    boolean isHealthy() {
+        Membership membership = voter.report().membership();
+        List<Report> counting = feeds.stream()
+                .filter(feed -> feed.leader == leader && leader.eligibility(feed.follower) == Eligibility.ELIGIBLE)
+                .map(feed -> feed.follower.report())
+                .toList();
+        return isAvailable
+                && membership != null
+                && !Survival.of(
+                                membership,
+                                counting,
+                                node.topology()
+                                        .failoverSetup(true, node.machine().doMembersVote()))
+                        .isAtRisk();
+    }
+
     private void disconnect() {
         if (link != null) {
             link.isClosed = true;
@@ -151,10 +180,10 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
         if (feed != null
                 && (feed.isClosed || feed.primary != source || feed.leader != feed.primary.replication.leader)) {
             disconnect();
-        } else if (source != null && source.isServing() && world.reach(node, source)) {
+        } else if (source != null && source.canFeed() && world.reach(node, source)) {
             if (feed != null) {
                 exchange(feed);
-            } else if (world.reach(source, node)) {
+            } else if (world.reach(source, node) && node.canStore()) {
                 connect(source);
             }
         }
@@ -172,7 +201,9 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
                 && log.get(common).equals(source.log().get(common))) {
             common++;
         }
-        Voter.Relation relation = common == log.size() ? Voter.Relation.PREFIX : Voter.Relation.DIVERGED;
+        Voter.Relation relation = common == log.size()
+                ? Voter.Relation.PREFIX
+                : common > 0 ? Voter.Relation.DIVERGED : Voter.Relation.UNKNOWN;
         if (voter.meet(source.ip(), reply, relation) == Voter.Decision.FOLLOW) {
             log.subList(common, log.size()).clear();
             synced = Math.min(synced, common);
@@ -195,6 +226,10 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
             }
         }
         if (feed.isClosed || world.random.nextInt(3) == 0) {
+            return;
+        }
+        if (node.disk() != Disk.GOOD) { // It has paused reading the stream.
+            feed.report = voter.report();
             return;
         }
         List<Write> log = node.log();
@@ -231,11 +266,19 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
 
     @Override
     public Eligibility eligibility() {
-        return node.neverFailsOver ? Eligibility.NO_FAILOVER : Eligibility.ELIGIBLE;
+        if (node.neverFailsOver) {
+            return Eligibility.NO_FAILOVER;
+        }
+        return node.disk() == Disk.FULL || node.disk() == Disk.FAILING
+                ? Eligibility.CANNOT_WRITE
+                : Eligibility.ELIGIBLE;
     }
 
     @Override
     public void save(VoterState state) {
+        if (!node.canStore()) {
+            throw new UncheckedIOException(new IOException("the disk has failed"));
+        }
         synced = node.log().size();
         stored = state;
     }
@@ -313,7 +356,7 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
             if (asking.status().phase() != Leader.Phase.FETCHING) {
                 return;
             }
-            Report copied = from != null && from.isServing() && world.reach(node, from)
+            Report copied = from != null && from.canFeed() && node.disk() == Disk.GOOD && world.reach(node, from)
                     ? from.replication.voter.report()
                     : null;
             if (copied == null || !copied.node().equals(donor.node()) || !copied.isAheadOf(voter.report())) {

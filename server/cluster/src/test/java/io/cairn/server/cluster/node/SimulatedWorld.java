@@ -172,7 +172,7 @@ final class SimulatedWorld {
         heal();
         for (SimulatedNode node : nodes) {
             node.stop(0);
-            node.stick(false);
+            node.disk(SimulatedNode.Disk.GOOD);
             node.slowMillis = 5;
             if (!node.isUp()) {
                 node.start();

@@ -1,0 +1,81 @@
+package io.cairn.engine;
+
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.wal.SyncPolicy;
+import io.cairn.wal.Wal;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Measures for how long this node's own storage has made no progress with the work that waits for it, whatever the cause.
+ *
+ * <p>It watches the appends to the WAL, its syncs, the flushes that writers wait for, and the refusal of writes. Work that
+ * never reaches the storage does not count, so neither does a wait for a script, a pause, a replica or eviction.
+ *
+ * <p>Each call samples counters, and neither touches the disk nor takes a lock that is held during I/O. A fault is measured
+ * from the first call that sees it. The engine must have its data.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class StorageWatch {
+    /** The longest stall with which a replica is still better off than a primary that gives way. */
+    public static final long SUCCESSOR_TOLERANCE_MILLIS = 1_000;
+
+    /** How much longer a sync may take while no client waits for it. */
+    private static final long BACKGROUND_SYNC_MILLIS = 2_000;
+
+    /** One kind of work, which is stalled while some is pending and a counter of completed work stands still. */
+    private static final class Progress {
+        private boolean wasPending;
+        private long completed;
+        private long sinceMillis;
+
+        long stalledMillis(boolean isPending, long nowCompleted, long nowMillis) {
+            if (!isPending || !wasPending || nowCompleted != completed) {
+                sinceMillis = nowMillis;
+            }
+            wasPending = isPending;
+            completed = nowCompleted;
+            return nowMillis - sinceMillis;
+        }
+    }
+
+    private final EngineContext context;
+    private final BooleanSupplier hasSpaceAsPrimary;
+    private final Progress appends = new Progress();
+    private final Progress syncs = new Progress();
+    private final Progress flushes = new Progress();
+    private final Progress admissions = new Progress();
+
+    StorageWatch(EngineContext context, BooleanSupplier hasSpaceAsPrimary) {
+        this.context = context;
+        this.hasSpaceAsPrimary = hasSpaceAsPrimary;
+    }
+
+    /** Returns for how long writes have been blocked, failing or refused, or 0 if they are not. */
+    public long faultMillis() {
+        return faultMillis(BACKGROUND_SYNC_MILLIS);
+    }
+
+    /** Returns whether this node would accept writes as a primary, and has had no fault for longer than a tolerance. */
+    public boolean canLead(long toleranceMillis) {
+        return faultMillis(0) <= toleranceMillis && context.writeError() == null && hasSpaceAsPrimary.getAsBoolean();
+    }
+
+    private synchronized long faultMillis(long backgroundSyncMillis) {
+        long now = context.clock().monotonicMillis();
+        Keyspace keyspace = context.keyspace();
+        boolean refuses = context.writeError() != null && !keyspace.isFrozen(); // a repair makes progress
+        long longest = Math.max(
+                admissions.stalledMillis(refuses, 0, now),
+                flushes.stalledMillis(keyspace.store().isBehind(), context.changeCount(), now));
+        longest = Math.max(longest, appends.stalledMillis(keyspace.hasPendingAppend(), keyspace.end(), now));
+        Wal wal = keyspace.wal();
+        if (wal == null) {
+            return longest;
+        }
+        long syncMillis = syncs.stalledMillis(wal.isSyncing(), wal.syncs(), now);
+        boolean isAwaited = wal.policy() == SyncPolicy.ALWAYS || wal.isBehind();
+        return Math.max(longest, isAwaited ? syncMillis : syncMillis - backgroundSyncMillis);
+    }
+}

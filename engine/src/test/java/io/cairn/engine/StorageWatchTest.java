@@ -1,0 +1,89 @@
+package io.cairn.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.wal.Subscription;
+import io.cairn.wal.SyncPolicy;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests what counts as a fault of the storage. {@code ShardFaultsIT} has the faults of a real volume. */
+class StorageWatchTest {
+    private static final long MINUTE = 60_000;
+
+    private final SimpleCommands commands = new SimpleCommands();
+    private final TestClock clock = TestClock.stopped(1_000_000);
+    private Engine engine;
+    private StorageWatch watch;
+
+    @BeforeEach
+    void open(@TempDir Path directory) throws IOException {
+        engine = Engine.open(EngineOptions.defaults(directory).withClock(clock), commands, SnapshotSource.NONE);
+        Objects.requireNonNull(engine.wal()).policy(SyncPolicy.NO); // A real sync could be in progress at any time.
+        watch = engine.storageWatch();
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        engine.close();
+    }
+
+    private CommandBatch beginWrite() {
+        CommandBatch batch = new CommandBatch(engine.context(), true);
+        commands.run(batch, clock.wallMillis(), 0, "SET", "key", "value");
+        return batch;
+    }
+
+    private long faultAfter(long millis) {
+        watch.faultMillis();
+        clock.advance(millis);
+        return watch.faultMillis();
+    }
+
+    @Test
+    void measuresEachAppendThatDoesNotReturn() {
+        List<Long> seen = new ArrayList<>();
+        Subscription blocks = Objects.requireNonNull(engine.wal()).onAppend(() -> seen.add(faultAfter(MINUTE)));
+        beginWrite().commit();
+        beginWrite().commit();
+        blocks.close();
+        assertEquals(List.of(MINUTE, MINUTE), seen);
+        assertEquals(0, faultAfter(MINUTE));
+    }
+
+    @Test
+    void measuresARefusalUntilItEnds() {
+        engine.context().writeError("MISCONF the disk is full");
+        assertEquals(MINUTE, faultAfter(MINUTE));
+        assertFalse(watch.canLead(2 * MINUTE));
+        engine.context().writeError(null);
+        assertEquals(0, watch.faultMillis());
+        assertTrue(watch.canLead(0));
+    }
+
+    @Test
+    void ignoresWritersThatWaitForSomethingElse() {
+        CommandBatch script = beginWrite();
+        assertEquals(0, faultAfter(MINUTE), "a batch that runs for long");
+        script.commit();
+        engine.context().exclusively(() -> assertEquals(0, faultAfter(MINUTE), "an exclusive batch"));
+
+        engine.context().pauseCheck(() -> true);
+        engine.context().throttleCheck(() -> true);
+        engine.context().committed().require(1);
+        engine.context().committed().available(false);
+        assertEquals(0, faultAfter(MINUTE), "a pause, a throttle and missing replicas");
+    }
+}

@@ -1,0 +1,148 @@
+package io.cairn.server.cluster.node;
+
+import io.cairn.replication.quorum.Membership;
+import io.cairn.replication.quorum.Report;
+import io.cairn.server.cluster.NodeFlag;
+import io.cairn.server.cluster.bus.BusMessage.ShardState;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes a primary give way when its storage has had a fault for the node timeout, provided that its replicas could accept
+ * writes without it. Otherwise it stays, and serves what it can.
+ *
+ * <pre>
+ *   from          event                                                  to
+ *   SERVING       the fault has lasted, and the replicas are better off  HANDING_OVER
+ *   HANDING_OVER  the handover takes too long                            SILENT, or RESTING if nobody could elect
+ *   SILENT        no successor has been elected for long                 RESTING
+ *   RESTING       as much time has passed again                          SERVING
+ *   any           it is replaced, recovers, or has no better replicas    SERVING
+ * </pre>
+ *
+ * <p>A silent node sends nothing on the bus, so that nodes of any implementation treat it as failed. It still listens, to
+ * learn of its successor and of the state of its replicas.
+ *
+ * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
+ */
+final class StepDown {
+    private enum State {
+        SERVING,
+        HANDING_OVER,
+        SILENT,
+        RESTING
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(StepDown.class);
+
+    /** The node timeouts for which a primary stays silent in vain, and then serves reads before it tries again. */
+    private static final int ATTEMPT_TIMEOUTS = 10;
+
+    /** The replicas of a silent primary reconnect, and so send a message, about once per node timeout. */
+    private static final int HEARD_TIMEOUTS = 2;
+
+    private final Members members;
+    private final NodePorts ports;
+    private final Electorate electorate;
+    private final ManualFailover manualFailover;
+    private final ShardReports shard;
+    private State state = State.SERVING;
+    private long enteredMillis;
+
+    StepDown(
+            Members members,
+            NodePorts ports,
+            Electorate electorate,
+            ManualFailover manualFailover,
+            ShardReports shard) {
+        this.members = members;
+        this.ports = ports;
+        this.electorate = electorate;
+        this.manualFailover = manualFailover;
+        this.shard = shard;
+    }
+
+    boolean isSilent() {
+        return state == State.SILENT;
+    }
+
+    void tick() {
+        long timeout = ports.settings().timeoutMillis();
+        boolean hasFault = !ports.isLoading() && ports.stuckMillis() > timeout;
+        List<Member> successors = hasFault && members.myself().isVoter() ? successors() : List.of();
+        long elapsed = ports.nowMillis() - enteredMillis;
+        if (successors.isEmpty()) {
+            enter(State.SERVING);
+        } else if (state == State.SERVING) {
+            LOG.error(
+                    "unable to write for {} ms: this primary gives way to a replica replicas={}",
+                    ports.stuckMillis(),
+                    successors);
+            enter(State.HANDING_OVER);
+            handOver(successors);
+        } else if (state == State.HANDING_OVER && elapsed > handoverMillis(timeout)) {
+            giveUpHandover();
+        } else if (state != State.HANDING_OVER && elapsed > ATTEMPT_TIMEOUTS * timeout) {
+            enter(state == State.SILENT ? State.RESTING : State.SERVING);
+        }
+    }
+
+    /** A blocked append keeps the writes from pausing, and then the handover cannot even begin. */
+    private long handoverMillis(long timeoutMillis) {
+        return Math.min(manualFailover.isPaused() ? timeoutMillis / 2 : timeoutMillis / 8, Resignation.TIMEOUT_MILLIS);
+    }
+
+    private void enter(State next) {
+        state = next;
+        enteredMillis = ports.nowMillis();
+    }
+
+    /** Redis and Valkey ignore such an offer, and a slot handover must end first. */
+    private void handOver(List<Member> successors) {
+        if (!manualFailover.hasSuccessor() && members.replicated.targets().isEmpty()) {
+            successors.stream()
+                    .filter(replica -> !replica.isForeign())
+                    .max(Resignation.PREFERENCE)
+                    .ifPresent(manualFailover::offer);
+        }
+    }
+
+    private void giveUpHandover() {
+        if (electorate.isByMembers() || !electorate.hasTooFewPrimaries()) {
+            manualFailover.end();
+            enter(State.SILENT);
+        } else {
+            enter(State.RESTING);
+        }
+    }
+
+    /** Returns the replicas whose storage works, or none if they could not elect one of them and commit its writes. */
+    private List<Member> successors() {
+        long oldestMillis =
+                ports.nowMillis() - HEARD_TIMEOUTS * ports.settings().timeoutMillis();
+        List<Member> sound = members.replicasOf(members.myself()).stream()
+                .filter(replica -> !replica.isFailing() && replica.canLead && !replica.is(NodeFlag.NO_FAILOVER))
+                .filter(replica -> Math.max(replica.heardMillis, replica.stateMillis) > oldestMillis)
+                .toList();
+        Report own = ports.report();
+        Membership membership = own.membership();
+        if (!own.isSynchronous() || membership == null) {
+            return sound;
+        }
+        List<Member> intact = sound.stream()
+                .filter(replica -> membership.contains(replica.id()) && isIntact(replica))
+                .toList();
+        Set<String> ids = intact.stream().map(Member::id).collect(Collectors.toSet());
+        return membership.canDoWith(ids) ? intact : List.of();
+    }
+
+    private boolean isIntact(Member replica) {
+        ShardState recent = shard.recent(replica);
+        return recent != null
+                && !recent.report().mayHaveLostTail()
+                && !recent.report().eligibility().isFault();
+    }
+}
