@@ -84,6 +84,7 @@ final class DiskAccounting {
     private volatile long lastBytes; // of the previous keyspace or process
     private volatile boolean mayHaveStaleSlots;
     private volatile boolean isHintOutdated; // release 1.0 wrote it
+    private volatile boolean isSavingLimitFailing;
     private volatile boolean closed;
     private MemoryPool.Lease lease = () -> {}; // guarded by this
 
@@ -93,7 +94,6 @@ final class DiskAccounting {
     private long savedMillis;
     private int counts;
     private int scans;
-    private boolean isSavingLimitFailing;
 
     /** @param alarm wakes eviction */
     DiskAccounting(EngineContext context, DataDirectory data, MemoryPool pool, EffectiveLimit limit, Runnable alarm) {
@@ -341,7 +341,8 @@ final class DiskAccounting {
         return false;
     }
 
-    private boolean saveLimit() {
+    /** Saves the effective limit, and returns whether that has succeeded. */
+    boolean saveLimit() {
         try {
             limit.save();
             isSavingLimitFailing = false;

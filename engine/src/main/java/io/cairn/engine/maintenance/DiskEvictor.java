@@ -124,6 +124,9 @@ public final class DiskEvictor {
             }
             hasThreads = true;
         }
+        if (isStarted && bytes == 0 && tableBytes > 0) {
+            accounting.saveLimit(); // a limit at the next start is then known to be a lowered one
+        }
     }
 
     /** Records that an operator has set the limit, perhaps to the same value, so that no excess is tolerated any more. */
@@ -213,16 +216,22 @@ public final class DiskEvictor {
         boolean isCounted = size != null && size.isComplete();
         long mark = size == null ? 0 : size.mark();
         dropped.measure(keyspace);
-        if (!context.primary()) {
+        boolean isPrimary = context.primary();
+        if (size != null && isCounted && keyspace.liveSize() == size) {
+            effective.settle(size.bytesAt(mark), size.countedBytes(), isPrimary);
+        }
+        if (!isPrimary) {
             effective.follow();
-        } else if (size != null && isCounted && keyspace.liveSize() == size) {
-            effective.settle(
-                    size.bytesAt(mark), () -> size.bytesWith(keyspace.store().compressionRatios()));
         }
         long limit = effective.bytes();
         roundLimit = limit;
         evictor.exceeded(size != null && limit > 0 && size.bytes() > effectiveMaxBytes());
         if (size == null || table == null || limit == 0) {
+            return false;
+        }
+        if (isPrimary && effective.isPending()) {
+            size.refuseAbove(Long.MAX_VALUE);
+            size.pace(Long.MAX_VALUE, effective.maxPendingGrowth());
             return false;
         }
         boolean throttles = false;

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -13,22 +12,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The limit that is enforced for {@code maxdisk}. It is higher than the directive while the node holds an excess that its
- * clients did not cause:
+ * The limit that is enforced for {@code maxdisk}. An excess that neither a write nor a lowered limit has caused is
+ * <em>inherited</em>, for example at a promotion or with restored data. It raises the limit, which then falls by half of what
+ * is evicted, and follows the data down when it is deleted. Only the size at an <em>upgrade</em> from release 1.0, which
+ * measured it differently, remains the limit until {@code maxdisk} is set again.
  *
- * <ul>
- *   <li>Release 1.0 measured the size differently. The size at the <em>upgrade</em> is the limit until {@code maxdisk} is
- *       set again.
- *   <li>A promoted replica, or a node that starts with loaded data, <em>inherits</em> its size from a node that may have
- *       measured less. That limit falls by half of what is evicted, and follows the data down when it is deleted.
- * </ul>
- *
- * <p>Both are <em>pending</em>, and nothing is evicted or refused, until the node is a primary and has counted its data.
- * The file {@code MAXDISK} keeps them across a restart:
+ * <p>Both are <em>pending</em>, and nothing is evicted or refused, until the node has counted its data. An inherited limit is
+ * also pending while the node is a replica. The file {@code MAXDISK} keeps them across a restart, and shows whether the
+ * directive has been lowered since:
  *
  * <pre>
  *   MAXDISK := 'cairn 1 ' maxdisk ' ' upgrade ' ' inherited ' ' crc32c LF      decimal; 0 for none, 2^63-1 for pending
  * </pre>
+ *
+ * <p>Its {@code maxdisk} is also 0 while the data has not yet come down to a lowered limit.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -45,11 +42,8 @@ final class EffectiveLimit {
     /** Nodes with the same data agree on its size within this factor. */
     private static final double TOLERANCE = 1.05;
 
-    /**
-     * A primary of release 1.0 holds up to this multiple of the limit when its files are recompressed with Zstandard. A
-     * replica that holds more has a lower limit than its primary, which it enforces when it is promoted.
-     */
-    private static final double MAX_INHERITED = 1.75;
+    /** The divisor of {@code maxdisk} that gives what clients may add while the limit is pending. */
+    private static final int PENDING_GROWTH_SHARE = 4;
 
     private static final int SAVED_STEPS = 100;
 
@@ -59,7 +53,7 @@ final class EffectiveLimit {
     private long configuredBytes;
     private long upgradeBytes;
     private long inheritedBytes;
-    private boolean isOriginUnknown; // no file shows which release last enforced a limit on the data
+    private boolean isLowered; // and the data has not yet come down to the limit
     private volatile long bytes;
 
     EffectiveLimit(DataDirectory data) {
@@ -73,6 +67,7 @@ final class EffectiveLimit {
      */
     synchronized void open(long maxBytes, boolean isUpgrade, boolean hasKeys) {
         reset(maxBytes);
+        isLowered = false;
         if (isUpgrade && hasKeys) {
             upgradeBytes = PENDING;
         } else if (hasKeys) {
@@ -87,12 +82,14 @@ final class EffectiveLimit {
             if (!saved.matches() || Long.parseLong(saved.group(5)) != checksum(saved.group(1))) {
                 throw new IOException("the file is corrupt or has an unknown format");
             }
-            if (Long.parseLong(saved.group(2)) == configuredBytes) {
+            long previousBytes = Long.parseLong(saved.group(2));
+            isLowered = lowers(previousBytes, configuredBytes);
+            if (previousBytes == configuredBytes) {
                 upgradeBytes = Long.parseLong(saved.group(3));
                 inheritedBytes = Long.parseLong(saved.group(4));
             }
         } catch (NoSuchFileException e) {
-            isOriginUnknown = true;
+            inheritedBytes = PENDING; // the data was loaded, restored or salvaged
         } catch (IOException | NumberFormatException e) {
             LOG.warn(
                     "cannot read the effective limit for maxdisk; keeping all data file={} reason=\"{}\"",
@@ -100,6 +97,10 @@ final class EffectiveLimit {
                     e.toString());
             upgradeBytes = PENDING;
         }
+    }
+
+    private static boolean lowers(long previousBytes, long maxBytes) {
+        return previousBytes == 0 || maxBytes < previousBytes;
     }
 
     private static long checksum(String text) {
@@ -110,56 +111,54 @@ final class EffectiveLimit {
 
     /** Makes a value of the directive the limit. */
     synchronized void reset(long maxBytes) {
+        isLowered |= lowers(configuredBytes, maxBytes);
         configuredBytes = maxBytes;
         upgradeBytes = 0;
         inheritedBytes = 0;
-        isOriginUnknown = false;
-        update();
-    }
-
-    /** Records that the node is a replica, whose size is its primary's decision. */
-    synchronized void follow() {
-        inheritedBytes = PENDING;
         update();
     }
 
     /**
-     * Adapts the limit to the size of a primary's data.
-     *
-     * @param bytesInFiles the size as release 1.0 measured it, with the compression ratios of the files
+     * Records that the node is a replica, whose size is its primary's decision. A lowered limit remains in force, because a
+     * restarted primary may be a replica until it is elected again.
      */
-    synchronized void settle(long liveBytes, LongSupplier bytesInFiles) {
-        long raisedBytes = (long) (liveBytes * HEADROOM);
-        if (isOriginUnknown) {
-            isOriginUnknown = false;
-            if (liveBytes <= configuredBytes * TOLERANCE) {
-                inheritedBytes = PENDING;
-            } else if (bytesInFiles.getAsLong() <= configuredBytes * TOLERANCE) {
-                upgradeBytes = PENDING;
-            }
-        }
+    synchronized void follow() {
+        inheritedBytes = isLowered ? 0 : PENDING;
+        update();
+    }
+
+    /**
+     * Adapts the limit to the size of the data, once that is counted.
+     *
+     * @param countedBytes the size at the start of the count
+     */
+    synchronized void settle(long liveBytes, long countedBytes, boolean isPrimary) {
+        isLowered &= liveBytes > configuredBytes * TOLERANCE;
         if (upgradeBytes == PENDING) {
-            upgradeBytes = raisedBytes > configuredBytes ? raisedBytes : 0;
-            if (liveBytes > configuredBytes) {
+            upgradeBytes = raised(countedBytes) > configuredBytes ? raised(countedBytes) : 0;
+            if (countedBytes > configuredBytes) {
                 LOG.warn(
                         "the data exceeds maxdisk, which release 1.0 measured differently; its size is the limit until"
                                 + " maxdisk is set again bytes={} maxdisk={} excess_bytes={}",
-                        liveBytes,
+                        countedBytes,
                         configuredBytes,
-                        liveBytes - configuredBytes);
+                        countedBytes - configuredBytes);
             }
         }
-        long baseBytes = baseBytes();
-        if (liveBytes <= baseBytes || (inheritedBytes == PENDING && liveBytes > baseBytes * MAX_INHERITED)) {
-            inheritedBytes = 0;
-        } else if (inheritedBytes == PENDING) {
-            LOG.info(
-                    "the inherited data exceeds maxdisk; the excess is evicted in proportion to writes bytes={} maxdisk={}",
-                    liveBytes,
-                    configuredBytes);
+        if (isPrimary) {
+            if (inheritedBytes == PENDING && liveBytes > baseBytes()) {
+                LOG.info(
+                        "the inherited data exceeds maxdisk; the excess is evicted in proportion to writes bytes={} maxdisk={}",
+                        liveBytes,
+                        configuredBytes);
+            }
+            inheritedBytes = liveBytes > baseBytes() ? Math.min(inheritedBytes, raised(liveBytes)) : 0;
         }
-        inheritedBytes = Math.min(inheritedBytes, raisedBytes);
         update();
+    }
+
+    private static long raised(long liveBytes) {
+        return (long) (liveBytes * HEADROOM);
     }
 
     /** Lowers an inherited limit after an eviction, so that a write evicts twice its size until the excess is gone. */
@@ -175,8 +174,8 @@ final class EffectiveLimit {
     }
 
     private void update() {
-        inheritedBytes = inheritedBytes > baseBytes() ? inheritedBytes : 0;
-        bytes = configuredBytes == 0 ? 0 : isOriginUnknown ? PENDING : Math.max(baseBytes(), inheritedBytes);
+        inheritedBytes = inheritedBytes == PENDING || inheritedBytes > baseBytes() ? inheritedBytes : 0;
+        bytes = configuredBytes == 0 ? 0 : Math.max(baseBytes(), inheritedBytes);
     }
 
     /** The limit to enforce, which is the largest number while it is pending, or 0 if there is none. */
@@ -185,7 +184,12 @@ final class EffectiveLimit {
     }
 
     synchronized boolean isPending() {
-        return isOriginUnknown || upgradeBytes == PENDING || inheritedBytes == PENDING;
+        return upgradeBytes == PENDING || inheritedBytes == PENDING;
+    }
+
+    /** The bytes that clients may add during the count, because a pending limit does not restrict them. */
+    synchronized long maxPendingGrowth() {
+        return configuredBytes / PENDING_GROWTH_SHARE;
     }
 
     /** The limit to report. While an upgrade is pending, that is the size which it would accept now. */
@@ -200,13 +204,10 @@ final class EffectiveLimit {
         synchronized (saving) {
             String text;
             synchronized (this) {
-                if (isOriginUnknown) {
-                    return;
-                }
                 // Rounded up, because every eviction lowers it. After a restart it falls to the size again.
                 long step = Math.max(1, configuredBytes / SAVED_STEPS);
                 long savedBytes = inheritedBytes == PENDING ? PENDING : (inheritedBytes + step - 1) / step * step;
-                text = "cairn 1 " + configuredBytes + " " + upgradeBytes + " " + savedBytes;
+                text = "cairn 1 " + (isLowered ? 0 : configuredBytes) + " " + upgradeBytes + " " + savedBytes;
             }
             if (!text.equals(savedText)) {
                 data.write(FILE, text + " " + checksum(text) + "\n");

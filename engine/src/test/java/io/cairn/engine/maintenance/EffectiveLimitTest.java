@@ -39,8 +39,8 @@ final class EffectiveLimitTest {
         return limit;
     }
 
-    private static long settled(EffectiveLimit limit, long liveBytes, long bytesInFiles) {
-        limit.settle(liveBytes, () -> bytesInFiles);
+    private static long settled(EffectiveLimit limit, long liveBytes) {
+        limit.settle(liveBytes, liveBytes, true);
         return limit.bytes();
     }
 
@@ -48,20 +48,69 @@ final class EffectiveLimitTest {
     void keepsTheSizeAtAnUpgradeUntilTheDirectiveChanges() throws IOException {
         EffectiveLimit limit = start(LIMIT, true);
         assertTrue(limit.isPending());
-        assertEquals(6060, settled(limit, 6000, 6000));
+        assertEquals(6060, settled(limit, 6000));
         limit.evicted(500);
-        assertEquals(6060, settled(limit, 100, 100));
+        assertEquals(6060, settled(limit, 100));
         limit.save();
         assertEquals(6060, start(LIMIT, false).bytes());
         assertEquals(2 * LIMIT, start(2 * LIMIT, false).bytes());
-        assertEquals(LIMIT, settled(start(LIMIT, true), 900, 900));
+        assertEquals(LIMIT, settled(start(LIMIT, true), 900));
     }
 
     @Test
-    void judgesADirectoryWithoutAnyRecordByItsFiles() {
-        assertEquals(1616, settled(start(LIMIT, false), 1600, 1000));
-        assertEquals(1040, settled(start(LIMIT, false), 1030, 2000));
-        assertEquals(LIMIT, settled(start(LIMIT, false), 1600, 1600));
+    void inheritsAnyExcessOfADirectoryWithoutTheFile() {
+        assertEquals(LIMIT, settled(start(LIMIT, false), 900));
+        assertEquals(1040, settled(start(LIMIT, false), 1030));
+        EffectiveLimit limit = start(LIMIT, false);
+        assertEquals(1616, settled(limit, 1600));
+        limit.evicted(200);
+        assertEquals(1516, limit.bytes());
+    }
+
+    @Test
+    void inheritsAnyExcessAtAPromotion() {
+        EffectiveLimit limit = new EffectiveLimit(data);
+        limit.open(LIMIT, false, false);
+        limit.follow();
+        limit.settle(6000, 0, false);
+        assertEquals(6060, settled(limit, 6000));
+    }
+
+    @Test
+    void doesNotAddTheWritesDuringTheCountToTheLimitOfAnUpgrade() {
+        EffectiveLimit limit = start(LIMIT, true);
+        assertEquals(LIMIT / 4, limit.maxPendingGrowth());
+        limit.settle(1850, 1600, true);
+        assertEquals(1616, limit.bytes());
+    }
+
+    @Test
+    void anUpgradedReplicaKeepsOnlyTheSizeOfItsFirstCount() {
+        EffectiveLimit limit = start(LIMIT, true);
+        limit.follow();
+        limit.settle(1600, 1600, false);
+        assertEquals(1616, limit.reportedBytes(5000));
+        assertEquals(5050, settled(limit, 5000));
+        assertEquals(1616, settled(limit, 100));
+    }
+
+    @Test
+    void enforcesALimitThatWasLoweredOrAddedBeforeARestart() throws IOException {
+        for (long previousBytes : new long[] {2 * LIMIT, 0}) {
+            EffectiveLimit limit = new EffectiveLimit(data);
+            limit.open(previousBytes, false, false);
+            limit.follow();
+            limit.save();
+            for (int restart = 0; restart < 2; restart++) {
+                limit = start(LIMIT, false);
+                limit.follow(); // until it is elected again
+                assertEquals(LIMIT, settled(limit, 1600));
+                limit.save();
+            }
+            settled(limit, LIMIT);
+            limit.follow();
+            assertEquals(1616, settled(limit, 1600));
+        }
     }
 
     @Test
@@ -71,21 +120,18 @@ final class EffectiveLimitTest {
         limit.follow();
         limit.save();
         limit = start(LIMIT, false); // a restart can promote a replica too
-        assertEquals(1616, settled(limit, 1600, 1600));
+        assertEquals(1616, settled(limit, 1600));
         limit.evicted(200);
-        assertEquals(1516, settled(limit, 1510, 1510));
-        assertEquals(1212, settled(limit, 1200, 1200));
+        assertEquals(1516, settled(limit, 1510));
+        assertEquals(1212, settled(limit, 1200));
         limit.evicted(1000);
-        assertEquals(LIMIT, settled(limit, 1100, 1100));
-
-        limit.follow();
-        assertEquals(LIMIT, settled(limit, 2000, 2000));
+        assertEquals(LIMIT, settled(limit, 1100));
     }
 
     @Test
     void keepsTheDataIfTheFileIsCorruptOrTruncated() throws IOException {
         EffectiveLimit limit = start(LIMIT, true);
-        settled(limit, 3000, 3000);
+        settled(limit, 3000);
         limit.save();
         Path file = directory.resolve(EffectiveLimit.FILE);
         byte[] intact = Files.readAllBytes(file);
@@ -93,7 +139,7 @@ final class EffectiveLimitTest {
             byte[] bytes = intact.clone();
             bytes[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
             Files.write(file, bit % Byte.SIZE == 7 ? Arrays.copyOf(intact, bit / Byte.SIZE) : bytes);
-            assertEquals(3030, settled(start(LIMIT, false), 3000, 3000), "bit " + bit);
+            assertEquals(3030, settled(start(LIMIT, false), 3000), "bit " + bit);
         }
     }
 }

@@ -254,9 +254,9 @@ public final class LiveSize {
         return Math.max(0, totalBytes);
     }
 
-    /** The size of the live rows with other compression ratios than those of the sample. */
-    public synchronized long bytesWith(CompressionRatios other) {
-        return counted.storedBytes(other) + changed.storedBytes(other);
+    /** The stored size of the checkpoint that was counted, without the commits after it. */
+    public synchronized long countedBytes() {
+        return counted.storedBytes(ratios);
     }
 
     /** The stored size of rows if they compress like the average of their column family. */

@@ -45,6 +45,7 @@ public final class Configuration {
     private final Map<String, Directive> byName = new LinkedHashMap<>();
     private final Map<String, String> values = new ConcurrentHashMap<>();
     private final Map<String, List<Listener>> listeners = new ConcurrentHashMap<>();
+    private final Map<String, List<Runnable>> afterSet = new ConcurrentHashMap<>();
     private final List<String> warnings = new ArrayList<>();
     private final Map<String, String> renamedCommands = new LinkedHashMap<>();
     private final List<UserLine> userLines = new ArrayList<>();
@@ -225,6 +226,12 @@ public final class Configuration {
                 .add(listener);
     }
 
+    /** Runs an action that cannot be rolled back after each successful {@link #set} of a directive, even to the same value. */
+    void afterSet(Directive directive, Runnable action) {
+        afterSet.computeIfAbsent(directive.name(), name -> new CopyOnWriteArrayList<>())
+                .add(action);
+    }
+
     /** Sets a directive from a line of the file. Call it only before the server starts. */
     void load(Directive directive, List<String> words, boolean first) {
         String current = first && directive.accumulates() ? initial(directive) : text(directive);
@@ -325,6 +332,9 @@ public final class Configuration {
                 done.forEach(undone -> restore(undone, String.valueOf(before.get(undone))));
                 throw failed(directive.name(), String.valueOf(e.getMessage()));
             }
+        }
+        for (Directive directive : next.keySet()) {
+            afterSet.getOrDefault(directive.name(), List.of()).forEach(Runnable::run);
         }
         if (next.containsKey(Directives.REQUIREPASS)) {
             password.accept(text(Directives.REQUIREPASS));

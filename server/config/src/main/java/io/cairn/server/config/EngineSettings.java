@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -208,20 +207,23 @@ public final class EngineSettings {
         configuration.follow(Directives.LAZY_EXPIRE, value -> context.lazyExpire(value.equals("yes")));
         configuration.follow(Directives.IMPORT_MODE, value -> context.importMode(value.equals("yes")));
         long accessTableBytes = budget().poolBytes() / ACCESS_TABLE_SHARE;
+        // A rollback could restore neither evicted keys nor a tolerated excess, so maxdisk applies only after CONFIG
+        // SET.
+        AtomicLong maxDisk = new AtomicLong(number(Directives.MAXDISK));
         for (Directive eviction : new Directive[] {
             Directives.MAXMEMORY,
-            Directives.MAXDISK,
             Directives.MAXMEMORY_POLICY,
             Directives.MAXMEMORY_SAMPLES,
             Directives.LAZY_EVICTION,
             Directives.LFU_LOG_FACTOR,
             Directives.LFU_DECAY_TIME
         }) {
-            configuration.follow(eviction, value -> evict(engine, accessTableBytes));
+            configuration.follow(eviction, value -> evict(engine, maxDisk.get(), accessTableBytes));
         }
-        AtomicBoolean isConfigSet = new AtomicBoolean(); // the first call reports the value from the start
-        configuration.follow(Directives.MAXDISK, value -> {
-            if (isConfigSet.getAndSet(true) && !isInMemory()) {
+        configuration.afterSet(Directives.MAXDISK, () -> {
+            maxDisk.set(number(Directives.MAXDISK));
+            evict(engine, maxDisk.get(), accessTableBytes);
+            if (!isInMemory()) {
                 engine.janitor().diskEvictor().limitSetAgain();
             }
         });
@@ -291,7 +293,7 @@ public final class EngineSettings {
         configuration.follow(Directives.WAL_RETENTION_SECONDS, value -> retain(engine));
     }
 
-    private void evict(Engine engine, long accessTableBytes) {
+    private void evict(Engine engine, long maxDiskBytes, long accessTableBytes) {
         String policy = configuration.text(Directives.MAXMEMORY_POLICY);
         Evictor.Order order = switch (policy.substring(policy.indexOf('-') + 1)) {
             case "lru", "lrm" -> Evictor.Order.LAST_USED;
@@ -314,7 +316,7 @@ public final class EngineSettings {
                         (int) Math.min(number(Directives.MAXMEMORY_SAMPLES), MAX_SAMPLES),
                         configuration.isYes(Directives.LAZY_EVICTION)));
         if (!isInMemory()) {
-            engine.janitor().diskEvictor().limit(number(Directives.MAXDISK), accessTableBytes);
+            engine.janitor().diskEvictor().limit(maxDiskBytes, accessTableBytes);
         }
     }
 

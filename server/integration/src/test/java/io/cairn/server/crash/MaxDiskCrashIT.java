@@ -89,7 +89,8 @@ final class MaxDiskCrashIT {
                 second.client().call("QUORUM", "FORCE");
                 return second.tryFill("probe", 1).equals("OK");
             });
-            second.assertFull();
+            second.awaitSize();
+            assertTrue(second.number("maxdisk_effective") > LIMIT * 0.8); // only writes evict the excess
             second.fill("b", CAPACITY);
             second.assertFull();
         }

@@ -14,6 +14,8 @@ import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.DiskCache;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -285,12 +287,13 @@ final class MaxDiskSizeIT {
         }
         String[] options = {"--dir", data.toString(), "--maxdisk", "1mb", "--maxmemory-policy", policy};
         long limit = 0;
+        double drift = hasHint ? 0 : 5000; // without the hint the excess is inherited, so the limit follows the size
         for (int start = 0; start < 2; start++) {
             try (RunningServer server = RunningServer.start(options);
                     DiskCache cache = new DiskCache(server.port())) {
                 long size = cache.settledSize(server);
                 limit = start == 0 ? cache.number("maxdisk_effective") : limit;
-                assertEquals(limit, cache.number("maxdisk_effective"));
+                assertEquals((double) limit, (double) cache.number("maxdisk_effective"), drift);
                 assertEquals(1.01, (double) limit / size, 0.005);
                 assertTrue(cache.client().text("INFO", "health").contains("code=maxdisk_exceeded"));
                 for (int i = 0; i < 100; i++) {
@@ -303,10 +306,29 @@ final class MaxDiskSizeIT {
                 DiskCache cache = new DiskCache(server.port())) {
             cache.awaitSize();
             cache.set("maxmemory-policy", "allkeys-random");
-            assertEquals(limit, cache.number("maxdisk_effective"));
+            try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+                for (String value : List.of("1mb", "1100kb", "0")) {
+                    Object reply =
+                            cache.client().call("CONFIG", "SET", "maxdisk", value, "tls-port", taken.getLocalPort());
+                    assertTrue(String.valueOf(reply).contains("argument 'tls-port'"), String.valueOf(reply));
+                }
+            }
+            assertEquals((double) limit, (double) cache.number("maxdisk_effective"), drift);
             cache.set("maxdisk", "1mb");
             cache.awaitLimit();
             assertFalse(cache.client().text("INFO", "health").contains("maxdisk"));
+        }
+    }
+
+    @Test
+    void enforcesALimitThatIsAddedAtARestart() throws IOException {
+        try (RunningServer server = RunningServer.start("--dir", directory.toString());
+                DiskCache cache = new DiskCache(server.port())) {
+            cache.fill("k", 2 * CAPACITY);
+        }
+        try (RunningServer server = RunningServer.start(directives("allkeys-lru", "--dir", directory.toString()));
+                DiskCache cache = new DiskCache(server.port())) {
+            cache.assertFull();
         }
     }
 

@@ -212,7 +212,7 @@ record Health(List<Problem> problems) {
                     found,
                     "maxdisk_exceeded",
                     "The data exceeds maxdisk (" + limit / MIB + " MB) by " + (used - limit) / MIB
-                            + " MB, which it already did at an upgrade or a promotion.",
+                            + " MB, which it already did at an upgrade, a promotion or the first start.",
                     "Set maxdisk again: to more than used_disk_dataset to keep the data, or to the same value to enforce it.");
         }
     }
