@@ -20,13 +20,13 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "check-members",
         description = {
-            "Checks that a shard has no more members than the listed nodes.",
+            "Checks that all members of a shard are among the listed nodes.",
             "Run it before you stop other nodes of the shard for good, because an election would wait for them."
         },
         footer = {
             "",
-            "It works in a cluster and under Sentinel, and changes nothing. The exit status is 3 if a shard has more"
-                    + " members. A shard in which no listed node is running is not checked, because the change that"
+            "It works in a cluster and under Sentinel, and changes nothing. The exit status is 3 if a shard has other"
+                    + " members. A listed node that does not answer is taken for a member. A shard in which no listed node is running is not checked, because the change that"
                     + " follows may be its repair.",
             "",
             "See docs/kubernetes.md."
@@ -54,25 +54,43 @@ public final class CheckMembersCommand implements Callable<Integer> {
         login.timeout(REPLY_MILLIS);
         int status = ExitStatus.SUCCESS;
         for (List<Address> shard : nodes.layout().shards()) {
+            List<InfoFields> answers =
+                    new Survey<>(shard, node -> InfoFields.parse(node.call(login, "INFO", "replication"))).answers();
             // A replica that was absent may report an earlier membership.
-            InfoFields newest = new Survey<>(shard, node -> InfoFields.parse(node.call(login, "INFO", "replication")))
-                    .answers().stream()
-                            .max(Comparator.comparingLong((InfoFields info) -> info.number("repl_epoch"))
-                                    .thenComparing(info -> info.has("quorum_state"))
-                                    .thenComparingLong(info -> info.number("quorum_members")))
-                            .orElse(null);
+            InfoFields newest = answers.stream()
+                    .max(Comparator.comparingLong((InfoFields info) -> info.number("repl_epoch"))
+                            .thenComparing(info -> info.has("quorum_state"))
+                            .thenComparingLong(info -> info.number("quorum_members")))
+                    .orElse(null);
             if (newest == null) {
                 console.say("warning: the shard of " + shard.get(0) + " is not checked, because no node answers");
-            } else if (newest.number("quorum_members") > shard.size()) {
+                continue;
+            }
+            long listed = shard.size() - nonMembers(answers, newest);
+            if (newest.number("quorum_members") > listed) {
                 status = ExitStatus.PROBLEM_FOUND;
                 console.line(
-                        "the shard of %s has %d members, but only %d nodes are listed; make the others replicas with"
+                        "the shard of %s has %d members, but only %d nodes are listed%s; make the others replicas with"
                                 + " replica-priority 0 before you remove them",
-                        shard.get(0), newest.number("quorum_members"), shard.size());
+                        shard.get(0),
+                        newest.number("quorum_members"),
+                        listed,
+                        listed < shard.size() ? " that can be members" : "");
             } else {
                 console.line("the shard of %s has at most %d members", shard.get(0), shard.size());
             }
         }
         return status;
+    }
+
+    /** Counts the nodes that are known not to be members. Earlier releases do not report the IDs of the members. */
+    private static long nonMembers(List<InfoFields> answers, InfoFields newest) {
+        if (!newest.has("quorum_member_ids")) {
+            return 0;
+        }
+        List<String> members = List.of(newest.text("quorum_member_ids").split(",", -1));
+        return answers.stream()
+                .filter(info -> !members.contains(info.text("repl_node_id")))
+                .count();
     }
 }

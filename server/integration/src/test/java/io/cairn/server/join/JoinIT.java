@@ -62,6 +62,9 @@ class JoinIT {
         call(all.get(2), "CONFIG", "SET", "replica-priority", 0);
         awaitText("quorum_members:2", () -> call(all.get(0), "INFO", "replication"));
         CommandRun.of("check-members", all.get(0), all.get(1)).exited(0);
+        String out =
+                CommandRun.of("check-members", all.get(0), all.get(2)).exited(3).out();
+        assertTrue(out.contains("has 2 members, but only 1 nodes are listed that can be members"), out);
     }
 
     @Test

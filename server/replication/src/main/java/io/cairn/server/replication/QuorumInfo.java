@@ -74,6 +74,10 @@ final class QuorumInfo {
         fields.add(
                 "quorum_members",
                 membership == null ? alone : membership.current().members().size());
+        if (membership != null) {
+            fields.add(
+                    "quorum_member_ids", String.join(",", membership.current().members()));
+        }
         if (status.phase() == Leader.Phase.STOPPED) {
             return;
         }
