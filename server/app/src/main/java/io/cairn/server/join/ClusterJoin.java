@@ -68,12 +68,12 @@ final class ClusterJoin {
     /** Whether the nodes are new or restored, or in the state that an interrupted {@link #create} leaves. */
     boolean canCreate() {
         List<NodeView> all = survey.answers();
-        boolean hasKeys = all.stream().anyMatch(NodeView::hasKeys);
+        boolean hasData = all.stream().anyMatch(NodeView::hasData);
         return survey.isComplete()
                 && all.stream().noneMatch(NodeView::isEstablished)
                 && all.stream().allMatch(node -> node.known().stream().allMatch(this::isListed))
                 && all.stream()
-                        .allMatch(node -> hasKeys
+                        .allMatch(node -> hasData
                                 ? node.myself().isPrimary()
                                 : !node.hasSlots()
                                         || node.myself().slots().equals(layout.initialSlots(node.address())));

@@ -60,7 +60,7 @@ final class Founding {
 
     private NodeView primaryOf(List<Address> shard, Collection<Address> empty) throws ToolException {
         List<NodeView> members = select(nodes, node -> shard.contains(node.address()));
-        if (nodes.stream().noneMatch(NodeView::hasKeys)) {
+        if (nodes.stream().noneMatch(NodeView::hasData)) {
             return members.get(0);
         }
         List<NodeView> owners = select(members, node -> node.hasKeys() || node.hasSlots());
@@ -73,7 +73,7 @@ final class Founding {
         NodeView primary = owners.isEmpty()
                 ? members.stream().filter(NodeView::hasHistory).findFirst().orElse(members.get(0))
                 : owners.get(0);
-        if (!primary.hasKeys() && !primary.hasHistory() && shard.stream().noneMatch(empty::contains)) {
+        if (!primary.hasData() && shard.stream().noneMatch(empty::contains)) {
             throw new ToolException(
                     "other shards hold data, but no backup was restored in the shard of " + primary.address(),
                     "restore it, or start the shard without data with --empty-shard " + primary.address());

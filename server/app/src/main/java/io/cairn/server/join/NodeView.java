@@ -71,6 +71,11 @@ record NodeView(Address address, ClusterNode myself, List<ClusterNode> known, In
         return info.number("repl_backlog_first_byte_offset") > 1;
     }
 
+    /** Whether the node has keys, or a history that may have left function libraries. */
+    boolean hasData() {
+        return hasKeys() || hasHistory();
+    }
+
     /** Whether the node has keys but has never been part of a cluster, as after a restore. */
     boolean isRestored() {
         return hasKeys() && known.size() == 1 && info.number("cluster_my_epoch") == 0;

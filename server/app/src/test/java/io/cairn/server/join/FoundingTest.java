@@ -2,16 +2,22 @@ package io.cairn.server.join;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.SlotRanges;
+import io.cairn.server.tool.ClusterNode;
+import io.cairn.server.tool.InfoFields;
+import io.cairn.server.tool.ToolException;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests how the slots without keys are divided among three restored shards. */
+/** Tests the choice of the primaries of restored shards, and how the slots without keys are divided among them. */
 class FoundingTest {
     private static final Layout LAYOUT = Layout.of(
             IntStream.rangeClosed(1, 3)
@@ -60,5 +66,27 @@ class FoundingTest {
                 owned.get(shard).or(added.get(shard));
             }
         }
+    }
+
+    @Test
+    void keepsABackupWithoutKeysAndReportsAMissingOne() throws ToolException {
+        List<NodeView> nodes = List.of(withoutKeys(1, 0), withoutKeys(2, 500), withoutKeys(3, 0), withoutKeys(4, 0));
+        Founding founding =
+                new Founding(Layout.of(nodes.stream().map(NodeView::address).toList(), 2), nodes);
+        ToolException refusal = assertThrows(ToolException.class, () -> founding.plan(List.of()));
+        assertTrue(String.valueOf(refusal.getMessage()).contains("no backup was restored"), refusal::toString);
+        assertEquals(
+                List.of(nodes.get(1), nodes.get(2)),
+                List.copyOf(founding.plan(List.of(nodes.get(2).address())).keySet()));
+    }
+
+    private static NodeView withoutKeys(int port, long walStart) {
+        ClusterNode myself = new ClusterNode(
+                "id" + port, "127.0.0.1", port, 0, "", true, List.of("myself", "master"), null, new BitSet(), null);
+        return new NodeView(
+                new Address("127.0.0.1", port),
+                myself,
+                List.of(myself),
+                InfoFields.parse("repl_backlog_first_byte_offset:" + (walStart + 1)));
     }
 }
