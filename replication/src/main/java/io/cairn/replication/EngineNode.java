@@ -1,6 +1,7 @@
 package io.cairn.replication;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.types.Libraries;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.LocalNode;
 import io.cairn.replication.quorum.Membership;
@@ -34,6 +35,7 @@ public final class EngineNode implements LocalNode {
     private final Path directory;
     private volatile String id;
     private volatile boolean recordsBoot; // whether the file names the running kernel
+    private volatile boolean hadHistory; // whether the WAL had bytes at the start, which may include writes
     private VoterState state = VoterState.NONE; // guarded by this
     private boolean isClosed; // guarded by this
 
@@ -47,6 +49,7 @@ public final class EngineNode implements LocalNode {
 
     /** Reads the stored state. The engine must have been recovered. */
     synchronized VoterState load() throws IOException {
+        hadHistory = offset() > 0;
         Wal wal = engine.wal();
         QuorumFile file = wal == null ? null : QuorumFile.read(directory);
         if (wal == null || file == null) {
@@ -116,9 +119,11 @@ public final class EngineNode implements LocalNode {
     @Override
     public boolean isUnwritten() {
         return engine.keyspace()
-                .betweenCommits(() -> isEmpty()
+                .betweenCommits(() -> !hadHistory
+                        && isEmpty()
                         && engine.context().changeCount() == 0
-                        && engine.keyspace().lagBytes() == 0);
+                        && engine.keyspace().lagBytes() == 0
+                        && !Libraries.exist(engine.keyspace().store()));
     }
 
     @Override

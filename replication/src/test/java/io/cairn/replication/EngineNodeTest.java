@@ -9,11 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.types.Libraries;
 import io.cairn.replication.quorum.VoterState;
 import io.cairn.testing.Seeded;
 import io.cairn.wal.SyncPolicy;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -78,6 +81,27 @@ class EngineNodeTest {
         assertEquals(STATE.withLostTail(), restart("second"), "after a start that stored nothing");
         node.refresh();
         assertEquals(STATE.withLostTail(), restart("second"));
+    }
+
+    @Test
+    void isWrittenAfterARestartAlthoughAllKeysWereDeleted() throws IOException {
+        restart("first");
+        assertTrue(node.isUnwritten());
+        for (String[] command : List.of(new String[] {"SET", "key", "value"}, new String[] {"DEL", "key"})) {
+            CommandBatch batch = new CommandBatch(engine.context(), true);
+            new SimpleCommands().run(batch, 0, 0, command);
+            batch.commit();
+        }
+        restart("first");
+        assertTrue(node.isEmpty());
+        assertFalse(node.isUnwritten());
+    }
+
+    @Test
+    void isWrittenWithALibraryThatItsWalDoesNotShow() {
+        byte[] code = "#!lua name=library\nreturn".getBytes(StandardCharsets.US_ASCII);
+        engine.keyspace().maintain(rows -> Libraries.load(rows, code));
+        assertFalse(node.isUnwritten());
     }
 
     @Test

@@ -155,19 +155,19 @@ final class Leading implements LeaderState {
                 && !Objects.equals(other.group(), context.voter.state().group());
     }
 
-    /** A replica that is merely pointed at this primary by mistake must not stop it. */
+    /** A replica that is merely pointed at this primary by mistake must neither stop it nor take it out of its group. */
     private LeaderState giveWay(Greeting greeting) {
         Report other = greeting.report();
+        if (greeting.role() != Greeting.Role.RETURNING) {
+            return this;
+        }
         if (context.voter.node().isUnwritten()) {
             LOG.warn(
                     "this primary has no writes and recovers the data of its replica's group replica={}", other.node());
             return new Electing(context, Objects.requireNonNull(other.group()));
         }
-        if (greeting.role() != Greeting.Role.RETURNING) {
-            return this;
-        }
         LOG.error(
-                "this primary has taken the place of another group's primary, and both groups have writes, so it stops"
+                "this primary has taken the place of another group's primary, and both groups may have writes, so it stops"
                         + " serving; to keep the former data, stop the new replicas and run QUORUM LEAVE here; to keep the"
                         + " new data, run QUORUM LEAVE on the former replicas, or QUORUM FORCE here former_replica={}",
                 other.node());

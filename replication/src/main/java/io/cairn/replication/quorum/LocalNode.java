@@ -24,7 +24,7 @@ public interface LocalNode {
     /** Whether the node has no keys. */
     boolean isEmpty();
 
-    /** Whether the node has no keys, and has neither made nor received a write since it started. */
+    /** Whether the node has no data, and has certainly never made or received a write. */
     default boolean isUnwritten() {
         return isEmpty();
     }

@@ -508,7 +508,9 @@ class LeaderTest {
     void groupWithoutWritesGivesWayToAnother() {
         node.isEmpty = true;
         start(1, "new 1:a 1:a/2/1:a,n - 0 -");
-        assertEquals(Greeting.Role.CANDIDATE, reply("redirected b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
+        assertEquals(Greeting.Role.PRIMARY, reply("redirected b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
+        assertEquals("new", voter.state().group(), "a mistaken REPLICAOF changes nothing");
+        assertEquals(Greeting.Role.CANDIDATE, reply("returning b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
         assertEquals("old", voter.state().group());
     }
 

@@ -338,7 +338,7 @@ record Health(List<Problem> problems) {
                     found,
                     "group_disputed",
                     "This primary serves nothing, because it has taken the place of the primary of the replicas "
-                            + snapshot.text("quorum_waits_for") + ", and both have writes that the other lacks.",
+                            + snapshot.text("quorum_waits_for") + ", and both may have writes that the other lacks.",
                     "To keep the former data, stop the new replicas and run QUORUM LEAVE here. To keep the new data, run QUORUM LEAVE on the former replicas, or QUORUM FORCE here.");
         } else if (!state.isEmpty() && !state.equals("ok")) {
             critical(
