@@ -90,7 +90,7 @@ public final class Engine implements Closeable {
         this.janitor = new Janitor(data, active, evictor, context, options);
         this.reopener = new StorageReopener(active, replacer, options.clock());
         this.repair = new Repair(data, active, replacer, options.clock());
-        this.storageWatch = new StorageWatch(context, janitor::hasSpaceAsPrimary);
+        this.storageWatch = new StorageWatch(context, janitor::hasSpaceAsPrimary, Wal::isSyncing);
     }
 
     /**

@@ -2,9 +2,11 @@ package io.cairn.engine;
 
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.RowStore;
 import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /**
  * Measures for how long this node's own storage has made no progress with the work that waits for it, whatever the cause.
@@ -42,19 +44,29 @@ public final class StorageWatch {
 
     private final EngineContext context;
     private final BooleanSupplier hasSpaceAsPrimary;
+    private final Predicate<Wal> isSyncing;
     private final Progress appends = new Progress();
     private final Progress syncs = new Progress();
     private final Progress flushes = new Progress();
     private final Progress admissions = new Progress();
 
-    StorageWatch(EngineContext context, BooleanSupplier hasSpaceAsPrimary) {
+    StorageWatch(EngineContext context, BooleanSupplier hasSpaceAsPrimary, Predicate<Wal> isSyncing) {
         this.context = context;
         this.hasSpaceAsPrimary = hasSpaceAsPrimary;
+        this.isSyncing = isSyncing;
     }
 
-    /** Returns for how long writes have been blocked, failing or refused, or 0 if they are not. */
+    /** Returns for how long the storage has been stalled, failing or refusing writes, or 0 if it is not. */
     public long faultMillis() {
         return faultMillis(BACKGROUND_SYNC_MILLIS);
+    }
+
+    /**
+     * Returns the duration of the fault for which a primary gives way. Without {@code min-replicas-to-ack}, a sync that
+     * no client waits for does not count, because a failover would lose the writes that are acknowledged meanwhile.
+     */
+    public long giveWayMillis() {
+        return faultMillis(context.committed().required() > 0 ? BACKGROUND_SYNC_MILLIS : Long.MAX_VALUE);
     }
 
     /** Returns whether this node would accept writes as a primary, and has had no fault for longer than a tolerance. */
@@ -66,15 +78,16 @@ public final class StorageWatch {
         long now = context.clock().monotonicMillis();
         Keyspace keyspace = context.keyspace();
         boolean refuses = context.writeError() != null && !keyspace.isFrozen(); // a repair makes progress
+        RowStore store = keyspace.store();
         long longest = Math.max(
                 admissions.stalledMillis(refuses, 0, now),
-                flushes.stalledMillis(keyspace.store().isBehind(), context.changeCount(), now));
+                flushes.stalledMillis(store.isBehind(), context.changeCount() + store.flushSteps(), now));
         longest = Math.max(longest, appends.stalledMillis(keyspace.hasPendingAppend(), keyspace.end(), now));
         Wal wal = keyspace.wal();
         if (wal == null) {
             return longest;
         }
-        long syncMillis = syncs.stalledMillis(wal.isSyncing(), wal.syncs(), now);
+        long syncMillis = syncs.stalledMillis(isSyncing.test(wal), wal.syncedFiles(), now);
         boolean isAwaited = wal.policy() == SyncPolicy.ALWAYS || wal.isBehind();
         return Math.max(longest, isAwaited ? syncMillis : syncMillis - backgroundSyncMillis);
     }

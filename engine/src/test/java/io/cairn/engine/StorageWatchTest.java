@@ -74,6 +74,20 @@ class StorageWatchTest {
     }
 
     @Test
+    void givesWayForABackgroundSyncOnlyIfAFailoverLosesNoWrites() throws IOException {
+        watch = new StorageWatch(engine.context(), () -> true, wal -> true);
+        long fault = faultAfter(MINUTE);
+        assertTrue(fault > 0);
+        assertEquals(0, watch.giveWayMillis(), "it acknowledges writes that no replica has");
+        engine.context().committed().require(1);
+        assertEquals(fault, watch.giveWayMillis());
+        engine.context().committed().require(0);
+        Objects.requireNonNull(engine.wal()).policy(SyncPolicy.ALWAYS);
+        faultAfter(MINUTE);
+        assertTrue(watch.giveWayMillis() >= MINUTE, "clients wait for the sync");
+    }
+
+    @Test
     void ignoresWritersThatWaitForSomethingElse() {
         CommandBatch script = beginWrite();
         assertEquals(0, faultAfter(MINUTE), "a batch that runs for long");

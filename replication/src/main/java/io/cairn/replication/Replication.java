@@ -189,7 +189,7 @@ public final class Replication {
      * storage hangs.
      */
     public boolean shouldGiveWay() {
-        if (engine.isReplica() || engine.storageWatch().faultMillis() < GIVE_WAY_MILLIS) {
+        if (engine.isReplica() || engine.storageWatch().giveWayMillis() < GIVE_WAY_MILLIS) {
             return false;
         }
         List<ReplicaFeed> sound =

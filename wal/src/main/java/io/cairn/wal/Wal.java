@@ -227,6 +227,11 @@ public final class Wal implements Closeable {
         return syncer.syncs();
     }
 
+    /** The number of syncs of a segment or the directory, which also grows while a group sync is in progress. */
+    public long syncedFiles() {
+        return syncer.syncedFiles();
+    }
+
     /** Whether a sync is in progress. */
     public boolean isSyncing() {
         return syncer.isSyncing();

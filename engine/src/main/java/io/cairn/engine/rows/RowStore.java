@@ -58,6 +58,11 @@ public interface RowStore extends RowView, RowSink {
         return false;
     }
 
+    /** A counter that grows whenever a flush advances, even if writers still have to wait. */
+    default long flushSteps() {
+        return 0;
+    }
+
     /**
      * Whether writes are stalled or about to be. Background writers wait from this point, which leaves headroom for
      * writers that check only {@link #isBehind}.

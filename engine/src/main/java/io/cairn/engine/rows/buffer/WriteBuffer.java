@@ -349,6 +349,11 @@ public final class WriteBuffer {
         return throttle.isBehind() && canCatchUp();
     }
 
+    /** A counter that grows whenever a flush advances. */
+    public long flushSteps() {
+        return throttle.flushSteps();
+    }
+
     /** Like {@link #isBehind}, but true slightly earlier, for background writers that yield to clients. */
     public boolean isNearlyBehind() {
         return throttle.isNearlyBehind() && canCatchUp();

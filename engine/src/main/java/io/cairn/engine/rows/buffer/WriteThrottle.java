@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.buffer;
 
 import io.cairn.wal.time.Stopwatch;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Decides when writers must stall, so that stalls are frequent and short rather than rare and long.
@@ -33,6 +34,7 @@ final class WriteThrottle {
     private volatile boolean isNearlyFull;
     private volatile boolean isLimited;
     private volatile long notBeforeNanos;
+    private final AtomicLong flushSteps = new AtomicLong();
     private long stalledNanos; // read without the lock, for statistics
 
     boolean isBehind() {
@@ -41,6 +43,11 @@ final class WriteThrottle {
 
     boolean isNearlyBehind() {
         return isNearlyFull || isBehind();
+    }
+
+    /** How often a flush has advanced. */
+    long flushSteps() {
+        return flushSteps.get();
     }
 
     /** The total time for which writers were stalled. */
@@ -64,7 +71,11 @@ final class WriteThrottle {
 
     /** Reports the fraction of the frozen memtable that is flushed, or 1 if there is no frozen memtable. */
     void flushed(double part) {
-        allowed = HEAD_START + (FILL_MAX - HEAD_START) * part;
+        double next = HEAD_START + (FILL_MAX - HEAD_START) * part;
+        if (next > allowed) {
+            flushSteps.incrementAndGet();
+        }
+        allowed = next;
         filled(fill);
     }
 

@@ -607,6 +607,11 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
+    public long flushSteps() {
+        return buffer.flushSteps();
+    }
+
+    @Override
     public boolean isNearlyBehind() {
         return buffer.isNearlyBehind();
     }

@@ -53,4 +53,15 @@ class WriteThrottleTest {
         pace.limit(0);
         assertFalse(pace.isBehind());
     }
+
+    @Test
+    void countsTheStepsOfAFlushThatDoNotReleaseTheWriters() {
+        pace.flushed(0);
+        pace.filled(3); // one large batch
+        pace.flushed(0.1);
+        pace.flushed(0.1);
+        pace.flushed(0.2);
+        assertTrue(pace.isBehind());
+        assertEquals(2, pace.flushSteps());
+    }
 }

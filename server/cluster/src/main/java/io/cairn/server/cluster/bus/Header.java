@@ -44,7 +44,7 @@ public record Header(
         FORCE_ACK(1),
         /** The sender supports extensions, and the message may contain some. */
         EXTENSIONS(2),
-        /** The storage of the sender would not take the writes of a primary. */
+        /** The storage of the sender would not take the writes of a primary, or it lacks the data to become one. */
         UNWRITABLE(20),
         /** Requests the vote of a member of the sender's shard, or of a witness to that election. */
         BY_MEMBERS(21),

@@ -165,6 +165,8 @@ final class Election {
                 promotion = grounds;
                 ask(former);
             }
+        } else if (epoch != 0 && isManual) {
+            countVotes(former); // The last vote may have arrived while the offsets differed.
         }
     }
 
@@ -304,7 +306,11 @@ final class Election {
             return;
         }
         votes.add(voter);
-        if (hasEnoughVotes(former)) {
+        countVotes(former);
+    }
+
+    private void countVotes(Member former) {
+        if (hasEnoughVotes(former) && (!isManual || manualFailover.mayTakeOver() || mayReplace(former))) {
             isWon = true;
             long won = epoch;
             LOG.info("failover election won epoch={} votes={}", won, votes.size());

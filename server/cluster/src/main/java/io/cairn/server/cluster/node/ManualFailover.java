@@ -37,10 +37,10 @@ final class ManualFailover {
     /** On the primary: the replica that requested the failover. */
     private @Nullable Member successor;
 
-    /** On the replica: the offset at which the primary paused, or -1 until it is reported. */
+    /** On the replica: the latest offset of the paused primary, or -1 until it is reported. */
     private long offset = -1;
 
-    /** Whether the replica has applied that offset. Only messages for replicas can follow it during the pause. */
+    /** Whether the replica has applied such an offset. A PING that is logged later must not end its election. */
     private boolean isReached;
 
     private Mode mode = Mode.COORDINATED;
@@ -104,15 +104,22 @@ final class ManualFailover {
         });
     }
 
-    /** On the replica: takes the offset from a message of the paused primary. */
+    /**
+     * On the replica: takes the offset from a message of the paused primary, and gives up if the primary has resumed its
+     * writes. A message from before the pause can arrive late on the other link, but has no greater offset.
+     */
     void heard(Member sender, Header header) {
-        if (untilMillis != 0
-                && offset < 0
-                && mode == Mode.COORDINATED
-                && members.myself().primary() == sender
-                && header.marks().contains(Header.Mark.PAUSED)) {
-            offset = header.offset();
-            LOG.info("manual failover: primary paused offset={} replicaOffset={}", offset, ports.offset());
+        if (untilMillis == 0 || mode != Mode.COORDINATED || members.myself().primary() != sender) {
+            return;
+        }
+        if (header.marks().contains(Header.Mark.PAUSED)) {
+            if (offset < 0) {
+                LOG.info("manual failover: primary paused offset={} replicaOffset={}", header.offset(), ports.offset());
+            }
+            offset = Math.max(offset, header.offset());
+        } else if (offset >= 0 && header.offset() > offset) {
+            LOG.warn("manual failover aborted because the primary has resumed writes");
+            end();
         }
     }
 
@@ -120,6 +127,14 @@ final class ManualFailover {
     boolean isReady() {
         isReached |= offset >= 0 && offset == ports.offset();
         return untilMillis != 0 && members.myself().isReplica() && (mode != Mode.COORDINATED || isReached);
+    }
+
+    /**
+     * Returns whether this replica may take over now. Bytes beyond the offset that the paused primary has last reported
+     * may be writes, because its pause can end before this replica's deadline.
+     */
+    boolean mayTakeOver() {
+        return isReady() && (mode != Mode.COORDINATED || offset == ports.offset());
     }
 
     /** Returns whether this primary is handing over to a replica. */

@@ -66,7 +66,7 @@ final class Member {
     /** When its last message arrived, if that asked for a successor to this node's primary; otherwise 0. */
     long seekingMillis;
 
-    /** Whether its storage would take the writes of a primary, unless its last message says otherwise. */
+    /** Whether it has the data and the storage to become a primary, unless its last message says otherwise. */
     boolean canLead = true;
 
     /** When CLUSTER MEET added it again shortly after it was forgotten; otherwise 0. */

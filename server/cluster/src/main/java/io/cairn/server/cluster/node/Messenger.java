@@ -229,7 +229,8 @@ final class Messenger {
         if (isPaused) {
             marks.add(Mark.PAUSED);
         }
-        if (!ports.canLead()) {
+        // With N above 0, the primary learns from the reports which replicas have its data.
+        if (!ports.canLead() || (ports.isOutOfSync() && !ports.report().isSynchronous())) {
             marks.add(Mark.UNWRITABLE);
         }
         if (members.seeksSuccessor(ports.nowMillis(), settings.timeoutMillis())) {

@@ -66,6 +66,9 @@ public interface NodePorts {
     /** Returns the time since this replica was last known to be in sync with its primary. */
     long dataAgeMillis();
 
+    /** Returns whether this is a replica that is in a full resync, or whose link has not been up recently. */
+    boolean isOutOfSync();
+
     /** Returns how long the node has been loading, or how long its storage has taken no writes; 0 if it takes them. */
     long stuckMillis();
 

@@ -72,6 +72,9 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private static final long STORAGE_RETRY_MILLIS = 1_000;
     private static final long QUORUM_POLL_MILLIS = 2;
 
+    /** A sick primary may itself break the link to its replica, and needs up to this many node timeouts to give way. */
+    private static final int LINK_DOWN_TIMEOUTS = 3;
+
     /** How long a new primary holds writes, instead of refusing them, while its replicas connect. */
     private static final long QUORUM_WAIT_MILLIS = 1_000;
 
@@ -340,8 +343,19 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     @Override
+    public boolean isOutOfSync() {
+        ReplicaLink link = replication.get().link();
+        LinkState state = link == null ? LinkState.NONE : link.state();
+        return switch (state) {
+            case NONE, CONNECTED -> false;
+            case TRANSFER, INSTALL, STOPPED -> true;
+            default -> dataAgeMillis() > LINK_DOWN_TIMEOUTS * configuration.number(ClusterDirectives.NODE_TIMEOUT);
+        };
+    }
+
+    @Override
     public long stuckMillis() {
-        return isLoading() ? nowMillis() - startedMillis : engine.storageWatch().faultMillis();
+        return isLoading() ? nowMillis() - startedMillis : engine.storageWatch().giveWayMillis();
     }
 
     @Override

@@ -286,6 +286,35 @@ class AvailabilitySimulationTest {
         assertTrue(node(3).write(0, world.writes++));
     }
 
+    @Seeded(runs = 2)
+    void anAsynchronousPrimaryStaysUntilItsReplicaHasCompletedItsFullResync(long seed) {
+        world = new SimulatedWorld(new Random(seed));
+        world.create(3, 6);
+        node(3).isResyncing = true;
+        assertTrue(node(0).write(0, world.writes++));
+        world.run(TIMEOUT_MILLIS, () -> {});
+        node(0).disk(Disk.FULL);
+        world.run(30_000, () -> assertTrue(node(0).topology().isPlain(0), "it serves reads and deletions"));
+
+        node(3).isResyncing = false;
+        world.run(FAILOVER_MILLIS, () -> {});
+        assertTrue(node(3).write(0, world.writes++));
+    }
+
+    /** The replica has a longer {@code cluster-manual-failover-timeout} than its primary. */
+    @Seeded(runs = 3)
+    void votesThatArriveAfterThePrimaryHasResumedWritesElectNobody(long seed) {
+        world = new SimulatedWorld(new Random(seed));
+        world.create(3, 6);
+        world.nodes.forEach(node -> node.timeoutMillis = 15_000);
+        node(3).manualFailoverMillis = 60_000;
+        node(1).stop(6_500);
+        node(2).stop(6_500);
+        assertNull(SimulatedWorld.run(node(3), operator -> operator.failover(Failover.COORDINATED)));
+        world.run(6_000, () -> {});
+        world.run(20_000, () -> assertTrue(node(0).write(0, world.writes++)));
+    }
+
     @Seeded(runs = 4)
     void aForgottenNodeStaysOutUntilItIsMetAgain(long seed) {
         create(seed, 1);

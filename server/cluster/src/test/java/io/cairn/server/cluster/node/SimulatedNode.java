@@ -110,7 +110,11 @@ final class SimulatedNode implements NodePorts {
     /** Whether its heartbeats look like those of Redis or of an earlier release. */
     boolean isForeign;
 
+    /** Whether it is in a full resync that does not end. Only for N = 0. */
+    boolean isResyncing;
+
     long timeoutMillis = TIMEOUT_MILLIS;
+    long manualFailoverMillis = 5_000;
 
     /** How long the disk takes at most. */
     int slowMillis = 5;
@@ -310,6 +314,7 @@ final class SimulatedNode implements NodePorts {
                 replication.tick(from);
             }
         } else if (isReplica
+                && !isResyncing
                 && !isLoading
                 && from != null
                 && disk == Disk.GOOD
@@ -411,7 +416,7 @@ final class SimulatedNode implements NodePorts {
     public NodeSettings settings() {
         return new NodeSettings(
                 timeoutMillis,
-                5_000,
+                manualFailoverMillis,
                 announcedIp,
                 false,
                 port(),
@@ -505,6 +510,11 @@ final class SimulatedNode implements NodePorts {
     @Override
     public long dataAgeMillis() {
         return world.nowMillis() - copiedMillis;
+    }
+
+    @Override
+    public boolean isOutOfSync() {
+        return isResyncing;
     }
 
     @Override
