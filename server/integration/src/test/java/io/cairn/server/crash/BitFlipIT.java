@@ -189,7 +189,7 @@ final class BitFlipIT {
                 throw new AssertionError(flip + ": " + e, e);
             }
             System.out.println("bit flip: " + flip + " keys=" + flip.cost + " of " + model.keys());
-            for (String name : List.of("running", "stopped", "salvaged")) {
+            for (String name : List.of("running", "stopped", "untouched", "salvaged")) {
                 LocalFiles.deleteRecursively(directory.resolve(name));
             }
         }
@@ -281,17 +281,24 @@ final class BitFlipIT {
             if (kind == Kind.CURRENT) {
                 followAdviceOnCurrent(data);
             }
-            LossReport report = salvage(data, salvaged);
+            Path untouched = data.resolveSibling("untouched");
+            LiveDirectory.copy(data, untouched);
+            // A refused start must have left all that a salvage needs.
+            LossReport report = salvage(starts(data) ? untouched : data, salvaged);
             try (RunningServer server = start(salvaged, kind.engine());
                     RespClient client = new RespClient(server.port())) {
                 checkLosses(client, report);
             }
+        }
+
+        /** Checks either the server or its refusal to start. */
+        private boolean starts(Path data) throws IOException {
             RunningServer started;
             try {
                 started = start(data, kind.engine());
             } catch (IOException | StorageException e) {
                 assertTrue(String.valueOf(e.getMessage()).contains("cairn salvage"), e::toString);
-                return;
+                return false;
             }
             try (RunningServer server = started;
                     RespClient client = new RespClient(server.port())) {
@@ -300,6 +307,7 @@ final class BitFlipIT {
                             "a report", () -> !field(client, "corrupt_files").equals("0"));
                 }
             }
+            return true;
         }
 
         private void followAdviceOnCurrent(Path data) throws IOException {

@@ -3,6 +3,7 @@ package io.cairn.server.crash;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.DataDirectory;
@@ -329,6 +330,55 @@ final class RepairIT {
             Await.await("a write is accepted", () -> !(client.call("SET", "k", "v") instanceof RespClient.Failure));
             Await.awaitInSync(client, reader);
             corruptAndScrub(client, "quorum");
+        }
+    }
+
+    @Test
+    void aReplicaRejoinsAfterItsCorruptQuorumStateIsDeleted() throws IOException {
+        try (RunningServer primary = RunningServer.start("--min-replicas-to-ack", "1");
+                RespClient writer = new RespClient(primary.port())) {
+            String[] options = options("--min-replicas-to-ack", "1", "--replicaof", "127.0.0.1 " + primary.port());
+            try (RunningServer replica = RunningServer.start(options);
+                    RespClient reader = new RespClient(replica.port())) {
+                Await.await("a write is accepted", () -> "OK".equals(writer.call("SET", "k", "v")));
+                Await.awaitInSync(writer, reader);
+            }
+            Path file = data().resolve("quorum");
+            byte[] bytes = Files.readAllBytes(file);
+            bytes[bytes.length / 2] ^= 1;
+            Files.write(file, bytes);
+            Exception refusal = assertThrows(
+                    Exception.class, () -> RunningServer.start(options).close());
+            assertTrue(refusal.toString().contains("delete"), refusal::toString);
+
+            Files.delete(file);
+            try (RunningServer replica = RunningServer.start(options);
+                    RespClient reader = new RespClient(replica.port())) {
+                Await.await("a write is accepted", () -> "OK".equals(writer.call("SET", "later", "v")));
+                Await.awaitInSync(writer, reader);
+                assertEquals(2L, reader.call("DBSIZE"));
+            }
+        }
+    }
+
+    @Test
+    void aNodeStartsAfterItsClusterConfigurationIsCorrected() throws IOException {
+        String id;
+        try (RunningServer server = RunningServer.clusterNode(options());
+                RespClient client = new RespClient(server.port())) {
+            id = client.text("CLUSTER", "MYID");
+        }
+        Path file = data().resolve("nodes.conf");
+        String intact = Files.readString(file);
+        Files.writeString(file, intact.replace("myself", "mxself"));
+        Exception refusal = assertThrows(
+                Exception.class, () -> RunningServer.clusterNode(options()).close());
+        assertTrue(refusal.toString().contains("nodes.conf"), refusal::toString);
+
+        Files.writeString(file, intact);
+        try (RunningServer server = RunningServer.clusterNode(options());
+                RespClient client = new RespClient(server.port())) {
+            assertEquals(id, client.text("CLUSTER", "MYID"));
         }
     }
 
