@@ -52,6 +52,7 @@ class AvailabilitySimulationTest {
         random = new Random(seed);
         cluster = new SimulatedCluster(random, shards, 2, 1);
         world = cluster.world;
+        world.nodes.forEach(node -> node.migrates = false); // A shard that gives a replica away has only two nodes.
     }
 
     /** Consecutive runs have one, two and three shards, so that both electorates are covered. */
@@ -129,7 +130,7 @@ class AvailabilitySimulationTest {
     }
 
     /** The faults are repaired one by one, and a node is lost as soon as all primaries report that they are healthy. */
-    @Seeded(runs = 15, longRuns = 2_000)
+    @Seeded(runs = 15, longRuns = 2_000, regressions = 4148473358858743358L)
     void aHealthyClusterSurvivesTheLossOfAnyNode(long seed) {
         create(seed);
         for (int round = 0; round < ROUNDS; round++) {
@@ -138,7 +139,7 @@ class AvailabilitySimulationTest {
             boolean isForgotten = random.nextInt(3) == 0 && forgetIfAllAreSound(replica);
             cluster.run(3 * TIMEOUT_MILLIS); // A fault shows in the health only when it has been detected.
             for (int step = 0; !isHealthy(); step++) {
-                assertTrue(step < 1_000, "the cluster becomes healthy");
+                assertTrue(step < 1_000, () -> "the cluster becomes healthy" + cluster.describe());
                 if (step % 5 == 0) {
                     repair(world.any());
                 }

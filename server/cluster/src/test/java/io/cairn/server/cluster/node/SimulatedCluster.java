@@ -93,7 +93,7 @@ final class SimulatedCluster {
         });
     }
 
-    private String describe() {
+    String describe() {
         StringBuilder text = new StringBuilder();
         for (SimulatedNode node : world.nodes) {
             text.append("\n" + node.number + (node.isUp() ? " " : " down ") + node.disk() + " "

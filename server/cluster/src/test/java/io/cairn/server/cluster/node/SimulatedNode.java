@@ -104,6 +104,9 @@ final class SimulatedNode implements NodePorts {
     /** Whether storing a fence fails, although the disk shows no other fault. */
     boolean failsToFence;
 
+    /** The value of {@code cluster-allow-replica-migration}. */
+    boolean migrates = true;
+
     /** Whether a data file is corrupt. */
     boolean isCorrupt;
 
@@ -427,7 +430,7 @@ final class SimulatedNode implements NodePorts {
                 validityFactor,
                 neverFailsOver,
                 1,
-                true,
+                migrates,
                 10_000,
                 false);
     }
