@@ -55,7 +55,7 @@ public final class Node implements Subject {
     private final Keyspace keyspace;
     private final CommandBatch batch;
     private final Cursors cursors = new Cursors();
-    private final EngineContext context = new EngineContext(Clock.SYSTEM);
+    private final EngineContext context;
     private final Wal wal;
     private int db;
     private int commandsLeft;
@@ -70,6 +70,22 @@ public final class Node implements Subject {
     public Node(RowStore store, Path directory, LongSupplier clock, Random random) throws IOException {
         this.clock = clock;
         this.random = random;
+        this.context = new EngineContext(new Clock() {
+            @Override
+            public long wallMillis() {
+                return clock.getAsLong();
+            }
+
+            @Override
+            public long wallMicros() {
+                return 1000 * clock.getAsLong();
+            }
+
+            @Override
+            public long monotonicNanos() {
+                return Clock.SYSTEM.monotonicNanos();
+            }
+        });
         WalOptions options = WalOptions.defaults().withPolicy(SyncPolicy.NO);
         wal = Wal.open(FsDirectory.open(directory), options, clock, 0, () -> ID);
         keyspace = new Keyspace(store, wal, AppliedState.empty(wal.identity(), 16, 0, -1));
