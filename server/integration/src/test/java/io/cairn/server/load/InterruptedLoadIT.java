@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -120,9 +121,11 @@ final class InterruptedLoadIT {
     }
 
     private boolean isAtCommands() throws IOException {
-        Path loading = data.resolve("LOADING");
-        return Files.exists(loading)
-                && !Files.readString(loading).split("\n", 2)[0].endsWith(" -1");
+        try {
+            return !Files.readString(data.resolve("LOADING")).split("\n", 2)[0].endsWith(" -1");
+        } catch (NoSuchFileException e) {
+            return false; // the load has not begun, or has just ended
+        }
     }
 
     private String told() throws IOException {
