@@ -83,7 +83,11 @@ public final class ManifestCopy {
             return;
         }
         if (copiedBytes == 0) {
-            RocksDirectory.delete(directory, PREFIX + "*");
+            for (String file : files.list()) {
+                if (file.startsWith(PREFIX)) {
+                    Files.delete(directory.resolve(file));
+                }
+            }
         }
         try (LogFile manifest = files.openRead(name);
                 LogFile copy = copiedBytes == 0 ? files.create(PREFIX + name) : files.openWrite(PREFIX + name)) {
