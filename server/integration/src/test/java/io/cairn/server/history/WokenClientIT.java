@@ -18,6 +18,7 @@ final class WokenClientIT {
             caching.call("HELLO", "3");
             caching.call("CLIENT", "TRACKING", "ON", "NOLOOP");
             assertEquals(":0\r\n", caching.call("LLEN", "done"));
+            assertEquals(":0\r\n", caching.call("LLEN", "todo")); // NOLOOP matters only for a write to a tracked key
             blocked.send(RawClient.request("BLMOVE", "todo", "done", "LEFT", "RIGHT", "0"));
             caching.await("clients", "blocked_clients:1");
 
