@@ -26,7 +26,7 @@ public final class StorageWatch {
     /** How much longer a sync may take while no client waits for it. */
     private static final long BACKGROUND_SYNC_MILLIS = 2_000;
 
-    /** One kind of work, which is stalled while some is pending and a counter of completed work stands still. */
+    /** One kind of work, which is stalled while some is pending and a counter of completed work is unchanged. */
     private static final class Progress {
         private boolean wasPending;
         private long completed;

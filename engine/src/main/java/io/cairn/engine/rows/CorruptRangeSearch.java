@@ -53,7 +53,7 @@ public final class CorruptRangeSearch {
 
     /**
      * Returns the highest byte after a prefix at which a seek fails, or -1 if there is none. The steps start small, so
-     * that they do not pass over the readable keys between two corrupt blocks.
+     * that they do not skip the readable keys between two corrupt blocks.
      */
     private int lastFailingByte(byte[] prefix, int knownToFail) {
         int failing = knownToFail;

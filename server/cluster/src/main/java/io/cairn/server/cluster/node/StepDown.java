@@ -38,7 +38,7 @@ final class StepDown {
 
     private static final Logger LOG = LoggerFactory.getLogger(StepDown.class);
 
-    /** The node timeouts for which a primary stays silent in vain, and then serves reads before it tries again. */
+    /** The node timeouts for which a primary stays silent without a successor, and then serves reads before it retries. */
     private static final int ATTEMPT_TIMEOUTS = 10;
 
     /** The replicas of a silent primary reconnect, and so send a message, about once per node timeout. */
