@@ -21,13 +21,13 @@ import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.recovery.StartupCheck;
 import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.engine.replay.ReplicaLogWriter;
+import io.cairn.engine.replay.ReplicaWalWriter;
 import io.cairn.engine.replay.UnconfirmedTail;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.GroupSync;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.io.Closeable;
 import java.io.IOException;
@@ -124,7 +124,7 @@ public final class Engine implements Closeable {
         DataDirectory data = DataDirectory.open(options);
         EngineContext context = new EngineContext(options.clock(), steps);
         context.limits(options.limits());
-        AppliedState nothing = AppliedState.empty(LogIdentity.of(NO_ID), options.databases(), options.slots(), 0, -1);
+        AppliedState nothing = AppliedState.empty(WalIdentity.of(NO_ID), options.databases(), options.slots(), 0, -1);
         context.keyspace(new Keyspace(new MemoryRowStore(), null, nothing));
         return new Engine(data, options, context, executor);
     }
@@ -219,8 +219,8 @@ public final class Engine implements Closeable {
      *
      * @param isCurrent whether the caller is still the active link; evaluated while role and keyspace cannot change
      */
-    public ReplicaLogWriter intake(BooleanSupplier isCurrent) {
-        return new ReplicaLogWriter(context, applier, this::logged, isCurrent);
+    public ReplicaWalWriter intake(BooleanSupplier isCurrent) {
+        return new ReplicaWalWriter(context, applier, this::logged, isCurrent);
     }
 
     /** Returns the options that the engine was opened with. */
@@ -243,7 +243,7 @@ public final class Engine implements Closeable {
     // ---- replication history
 
     /** Replication ids. */
-    public LogIdentity identity() {
+    public WalIdentity identity() {
         return active.identity();
     }
 
@@ -299,7 +299,7 @@ public final class Engine implements Closeable {
      * @param isWanted evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
      * @return false if {@code isWanted} returned false; nothing has been changed in that case
      */
-    public boolean adopt(LogIdentity primary, BooleanSupplier isWanted) {
+    public boolean adopt(WalIdentity primary, BooleanSupplier isWanted) {
         return history.adopt(primary, isWanted);
     }
 
@@ -361,7 +361,7 @@ public final class Engine implements Closeable {
      * @param isWanted evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
      * @return false if {@code isWanted} returned false; the received data is discarded in that case
      */
-    public boolean install(Staging staging, @Nullable LogIdentity primary, BooleanSupplier isWanted)
+    public boolean install(Staging staging, @Nullable WalIdentity primary, BooleanSupplier isWanted)
             throws IOException {
         return replacer.install(staging, primary, isWanted, janitor.diskEvictor());
     }

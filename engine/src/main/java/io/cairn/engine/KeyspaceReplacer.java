@@ -16,12 +16,12 @@ import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.maintenance.DiskEvictor;
 import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.engine.replay.LogTail;
 import io.cairn.engine.replay.Replay;
+import io.cairn.engine.replay.WalTail;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.Libraries;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +75,7 @@ final class KeyspaceReplacer {
         }
     }
 
-    boolean install(Staging staging, @Nullable LogIdentity primary, BooleanSupplier isWanted, DiskEvictor eviction)
+    boolean install(Staging staging, @Nullable WalIdentity primary, BooleanSupplier isWanted, DiskEvictor eviction)
             throws IOException {
         try (staging) {
             Runnable[] adoptAccesses = new Runnable[1];
@@ -88,7 +88,7 @@ final class KeyspaceReplacer {
                     String snapshotId = next.keyspace().state().identity().id();
                     LostWrites.keepBeforeFullResync(data, active.keyspace(), active.identity(), primary, snapshotId);
                     if (mustKeep(
-                            primary == null ? LogIdentity.of(snapshotId) : primary,
+                            primary == null ? WalIdentity.of(snapshotId) : primary,
                             next.keyspace().end())) {
                         data.announceReplaced(
                                 active.generation().name(), context.clock().wallMillis());
@@ -102,7 +102,7 @@ final class KeyspaceReplacer {
      * Returns whether the current data must outlive a full resync. It may hold the last copy of a committed write,
      * unless the snapshot is known to include its whole history.
      */
-    private boolean mustKeep(LogIdentity primary, long snapshotOffset) {
+    private boolean mustKeep(WalIdentity primary, long snapshotOffset) {
         Keyspace old = active.keyspace();
         boolean isQuorumMember = context.committed().required() > 0 || data.hasQuorumState();
         boolean isContinued = Math.min(active.identity().commonEnd(primary), snapshotOffset) >= old.end();
@@ -211,8 +211,8 @@ final class KeyspaceReplacer {
             return false;
         }
         long end = wal.end();
-        LogTail tail = LostWrites.keep(data, wal, parting, active.identity());
-        LogIdentity next = active.identity().cutAt(tail.position());
+        WalTail tail = LostWrites.keep(data, wal, parting, active.identity());
+        WalIdentity next = active.identity().cutAt(tail.position());
         boolean isRolledBack = cutUnchanged(tail, next, isWanted);
         if (!isRolledBack) {
             Generation earlier = active.generation().earlier(data, options, tail.position(), tail.db(), next);
@@ -236,7 +236,7 @@ final class KeyspaceReplacer {
     }
 
     /** Truncates the WAL if that is sufficient, which is when the applied part of the tail changed no data. */
-    private boolean cutUnchanged(LogTail tail, LogIdentity next, BooleanSupplier isWanted) {
+    private boolean cutUnchanged(WalTail tail, WalIdentity next, BooleanSupplier isWanted) {
         long position = tail.position();
         boolean[] isCut = new boolean[1];
         active.exclusively(() -> {

@@ -14,8 +14,8 @@ import io.cairn.engine.replay.Replay;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -74,7 +74,7 @@ final class ReplicationHistory {
             String next = options.newId().get();
             context.keyspace()
                     .identity(
-                            isNew() ? LogIdentity.of(next) : active.identity().continuedAs(next, active.offset()),
+                            isNew() ? WalIdentity.of(next) : active.identity().continuedAs(next, active.offset()),
                             context.steps());
         });
     }
@@ -93,7 +93,7 @@ final class ReplicationHistory {
                 return;
             }
             boolean isFullyApplied = applyRest(context.keyspace());
-            LogIdentity next = active.identity().continuedAs(options.newId().get(), active.applied());
+            WalIdentity next = active.identity().continuedAs(options.newId().get(), active.applied());
             if (isFullyApplied) {
                 context.keyspace().identity(next, context.steps());
             } else {
@@ -152,7 +152,7 @@ final class ReplicationHistory {
         }
     }
 
-    boolean adopt(LogIdentity primary, BooleanSupplier isWanted) {
+    boolean adopt(WalIdentity primary, BooleanSupplier isWanted) {
         boolean[] adopted = new boolean[1];
         active.exclusively(() -> {
             if (!isWanted.getAsBoolean()) {
@@ -160,7 +160,7 @@ final class ReplicationHistory {
             }
             adopted[0] = true;
             Keyspace keyspace = context.keyspace();
-            LogIdentity own = keyspace.state().identity();
+            WalIdentity own = keyspace.state().identity();
             if (!own.id().equals(primary.id())) {
                 keyspace.identity(own.followedBy(primary, keyspace.end()), context.steps());
                 LOG.info(
@@ -179,7 +179,7 @@ final class ReplicationHistory {
             // Two steps are needed because a crash may leave the rows one ID change behind the WAL, and recovery must
             // still find that they share a history.
             context.keyspace().identity(active.identity().continuedAs(next, active.offset()), context.steps());
-            context.keyspace().identity(LogIdentity.of(next), context.steps());
+            context.keyspace().identity(WalIdentity.of(next), context.steps());
         });
     }
 }

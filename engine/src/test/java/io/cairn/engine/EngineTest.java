@@ -25,8 +25,8 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.LocalFiles;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -179,7 +179,7 @@ class EngineTest {
             run(engine, 2, "SET", "a", "1");
             engine.follow();
             assertTrue(engine.isReplica());
-            LogIdentity before = engine.identity();
+            WalIdentity before = engine.identity();
             long end = engine.offset();
             engine.promote();
             assertNotEquals(before.id(), engine.identity().id());
@@ -204,13 +204,13 @@ class EngineTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void primaryTakesANewIdAtEachStartAndKeepsAllPreviousIds(boolean memory) throws IOException {
-        List<LogIdentity.Former> formers = new ArrayList<>();
+        List<WalIdentity.Former> formers = new ArrayList<>();
         for (int start = 0; start < 4; start++) {
             try (Engine engine = open(memory)) {
                 engine.beginHistory();
                 assertEquals(formers, engine.identity().formers());
                 run(engine, 0, "SET", "start", Integer.toString(start));
-                formers.add(0, new LogIdentity.Former(engine.identity().id(), engine.offset()));
+                formers.add(0, new WalIdentity.Former(engine.identity().id(), engine.offset()));
             }
         }
         try (Engine engine = open(memory)) {
@@ -312,7 +312,7 @@ class EngineTest {
             assertEquals("(none)", value(engine, 0, "old"));
             assertEquals(1, engine.keyspace().state().keys(1));
             assertEquals(1, engine.keyspace().state().streamDb());
-            assertEquals(5000, engine.keyspace().safe());
+            assertEquals(5000, engine.keyspace().recoverableOffset());
         }
         try (Engine engine = open(memory)) {
             assertEquals(id, engine.identity().id());
@@ -368,11 +368,11 @@ class EngineTest {
             staging.sink().string(0, "theirs".getBytes(US_ASCII), -1, "v".getBytes(US_ASCII));
             staging.complete(0);
             engine.promote();
-            LogIdentity promoted = engine.identity();
+            WalIdentity promoted = engine.identity();
             run(engine, 0, "SET", "acknowledged", "2");
 
             assertFalse(engine.install(staging, null, engine::isReplica));
-            assertFalse(engine.adopt(LogIdentity.of("c".repeat(40)), engine::isReplica));
+            assertFalse(engine.adopt(WalIdentity.of("c".repeat(40)), engine::isReplica));
             assertEquals(promoted, engine.identity());
             assertEquals(Map.of("0:own", "1@-1", "0:acknowledged", "2@-1"), contents(engine));
             assertFalse(Files.exists(directory.resolve("gen-000002")), "what was received is thrown away");

@@ -12,7 +12,7 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.testing.LiveDirectory;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -133,7 +133,7 @@ class InterruptedChangeTest {
         })) {
             engine.follow();
             for (char id : new char[] {'a', 'b', 'c'}) {
-                engine.adopt(LogIdentity.of(String.valueOf(id).repeat(40)), () -> true);
+                engine.adopt(WalIdentity.of(String.valueOf(id).repeat(40)), () -> true);
             }
             copy(data);
         }

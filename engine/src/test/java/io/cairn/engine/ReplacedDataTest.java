@@ -14,7 +14,7 @@ import io.cairn.engine.maintenance.ReplacedData;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.LocalFiles;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -72,7 +72,7 @@ class ReplacedDataTest {
         return staging;
     }
 
-    private static void resync(Engine engine, LogIdentity primary, long offset, int keys) throws IOException {
+    private static void resync(Engine engine, WalIdentity primary, long offset, int keys) throws IOException {
         assertTrue(engine.install(snapshot(engine, primary.id(), offset, keys), primary, () -> true));
     }
 
@@ -108,7 +108,7 @@ class ReplacedDataTest {
                     }
                 }
             };
-            assertTrue(engine.install(staging, LogIdentity.of(OTHER), () -> true));
+            assertTrue(engine.install(staging, WalIdentity.of(OTHER), () -> true));
             observer = StepObserver.NONE;
             assertTrue(Files.isDirectory(data().resolve("replaced/20231114T221320Z-gen-000001/gen-000001")));
         }
@@ -135,11 +135,11 @@ class ReplacedDataTest {
             resync(engine, engine.identity(), 4000, 0);
             assertEquals(1, replaced(data()).size(), "the snapshot is an earlier state of the same history");
 
-            resync(engine, LogIdentity.of("d".repeat(40)), 6000, 1);
+            resync(engine, WalIdentity.of("d".repeat(40)), 6000, 1);
             assertEquals(1, replaced(data()).size(), "the data was empty");
 
             Files.delete(data().resolve("quorum"));
-            resync(engine, LogIdentity.of("e".repeat(40)), 7000, 1);
+            resync(engine, WalIdentity.of("e".repeat(40)), 7000, 1);
             assertEquals(1, replaced(data()).size(), "the node replicates asynchronously");
 
             engine.context().committed().require(1);
@@ -152,8 +152,8 @@ class ReplacedDataTest {
     void removesTheOldestDataAfterTheRetentionOrForSpace() throws IOException {
         try (Engine engine = member(true)) {
             resync(engine, engine.identity().continuedAs(OTHER, 0), 5000, 1);
-            resync(engine, LogIdentity.of("c".repeat(40)), 5000, 1);
-            resync(engine, LogIdentity.of("d".repeat(40)), 5000, 1);
+            resync(engine, WalIdentity.of("c".repeat(40)), 5000, 1);
+            resync(engine, WalIdentity.of("d".repeat(40)), 5000, 1);
             List<Path> kept = replaced(data());
             Path cutOff;
             try (Stream<Path> files = Files.list(data().resolve("cut-off"))) {
@@ -213,7 +213,7 @@ class ReplacedDataTest {
     @Test
     void noticesThatAnOperatorHasRemovedData() throws IOException {
         try (Engine engine = member(true)) {
-            resync(engine, LogIdentity.of(OTHER), 5000, 1);
+            resync(engine, WalIdentity.of(OTHER), 5000, 1);
             engine.janitor().tick();
             assertTrue(engine.janitor().replacedData().bytes() > 0);
             LocalFiles.deleteRecursively(data().resolve("replaced"));

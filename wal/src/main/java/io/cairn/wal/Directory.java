@@ -9,7 +9,7 @@ import java.util.List;
  *
  * <ul>
  *   <li>Names are plain file names; there are no subdirectories.
- *   <li>A file's content is durable after {@link LogFile#sync()}. Its creation, renaming or deletion is durable only
+ *   <li>A file's content is durable after {@link WalFile#sync()}. Its creation, renaming or deletion is durable only
  *       after {@link #sync()}.
  *   <li>{@link #rename} replaces its target atomically.
  * </ul>
@@ -24,13 +24,13 @@ public interface Directory {
     long size(String name) throws IOException;
 
     /** Creates a file, or truncates an existing one, and opens it for reading and writing. */
-    LogFile create(String name) throws IOException;
+    WalFile create(String name) throws IOException;
 
     /** Opens an existing file for reading and writing. */
-    LogFile openWrite(String name) throws IOException;
+    WalFile openWrite(String name) throws IOException;
 
     /** Opens an existing file for reading. */
-    LogFile openRead(String name) throws IOException;
+    WalFile openRead(String name) throws IOException;
 
     /** Deletes a file if it exists. Readers that have it open can continue to read it. */
     void delete(String name) throws IOException;

@@ -63,7 +63,7 @@ public final class FsDirectory implements Directory {
     }
 
     @Override
-    public LogFile create(String name) throws IOException {
+    public WalFile create(String name) throws IOException {
         return open(
                 name,
                 StandardOpenOption.CREATE,
@@ -73,16 +73,16 @@ public final class FsDirectory implements Directory {
     }
 
     @Override
-    public LogFile openWrite(String name) throws IOException {
+    public WalFile openWrite(String name) throws IOException {
         return open(name, StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
 
     @Override
-    public LogFile openRead(String name) throws IOException {
+    public WalFile openRead(String name) throws IOException {
         return isUncached ? UncachedFile.open(path.resolve(name)) : open(name, StandardOpenOption.READ);
     }
 
-    private LogFile open(String name, StandardOpenOption... options) throws IOException {
+    private WalFile open(String name, StandardOpenOption... options) throws IOException {
         return new FsFile(name, FileChannel.open(path.resolve(name), options));
     }
 

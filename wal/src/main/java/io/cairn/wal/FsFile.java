@@ -5,14 +5,14 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 
 /**
- * A {@link LogFile} backed by a {@link FileChannel}.
+ * A {@link WalFile} backed by a {@link FileChannel}.
  *
  * <p>A file channel is closed when a thread that uses it is interrupted, so threads that use the WAL are stopped by a
  * flag, never by an interrupt.
  *
  * <p><i>Thread-safe.</i>
  */
-final class FsFile implements LogFile {
+final class FsFile implements WalFile {
     /**
      * Maximum bytes per I/O call. The JDK caches a direct buffer per thread that is as large as its largest transfer.
      */

@@ -51,7 +51,7 @@ public final class LocalFiles {
 
     /** Opens a file for sequential reads that bypass the page cache where the file system allows it. */
     public static InputStream readUncached(Path path) throws IOException {
-        LogFile file = UncachedFile.open(path);
+        WalFile file = UncachedFile.open(path);
         InputStream unbuffered = new InputStream() {
             private long position;
 

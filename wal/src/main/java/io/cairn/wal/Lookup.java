@@ -24,26 +24,26 @@ final class Lookup {
         this.status = status;
     }
 
-    void check(long position) throws LogTruncatedException {
+    void check(long position) throws WalTruncatedException {
         long end = status.end();
         if (position > end) {
             throw new IllegalArgumentException("position " + position + " is beyond the end " + end);
         }
         long start = pins.start();
         if (position < start) {
-            throw new LogTruncatedException(position, start);
+            throw new WalTruncatedException(position, start);
         }
     }
 
     /** The segment that contains the byte after {@code position}. */
-    Segment containing(long position) throws LogTruncatedException {
+    Segment containing(long position) throws WalTruncatedException {
         return held(segments.containing(position), position);
     }
 
     /** Returns a value obtained from a segment, or throws if it is null because retention has deleted the segment. */
-    <T> T held(@Nullable T value, long position) throws LogTruncatedException {
+    <T> T held(@Nullable T value, long position) throws WalTruncatedException {
         if (value == null) {
-            throw new LogTruncatedException(position, pins.start());
+            throw new WalTruncatedException(position, pins.start());
         }
         return value;
     }

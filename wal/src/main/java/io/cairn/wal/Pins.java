@@ -24,9 +24,9 @@ final class Pins {
         return start;
     }
 
-    synchronized Pin add(long position, boolean isReplica) throws LogTruncatedException {
+    synchronized Pin add(long position, boolean isReplica) throws WalTruncatedException {
         if (position < start) {
-            throw new LogTruncatedException(position, start);
+            throw new WalTruncatedException(position, start);
         }
         Pin pin = new Pin(position, isReplica, this);
         pins.add(pin);

@@ -13,13 +13,13 @@ import java.util.zip.CRC32C;
 final class RecordBuffer {
     private static final int WINDOW_BYTES = 256 << 10;
 
-    private final LogFile file;
+    private final WalFile file;
     private final CRC32C crc = new CRC32C();
     private final ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
     private long windowStart;
     private int windowLength;
 
-    RecordBuffer(LogFile file) {
+    RecordBuffer(WalFile file) {
         this.file = file;
     }
 

@@ -48,7 +48,7 @@ public final class RecordClock implements Closeable {
         Segment containing = wal.lookup().containing(position - 1);
         SideReader opened = containing.readEntries();
         if (opened == null) {
-            throw new LogTruncatedException(position, wal.start());
+            throw new WalTruncatedException(position, wal.start());
         }
         segment = containing;
         entries = opened;

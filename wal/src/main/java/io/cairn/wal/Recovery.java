@@ -42,7 +42,7 @@ final class Recovery {
     private static final Logger logger = LoggerFactory.getLogger(Recovery.class);
 
     private final Directory directory;
-    private final LogState state;
+    private final WalState state;
     private final boolean sameBoot;
     private final List<String> names;
     private final List<SegmentScan> kept = new ArrayList<>();
@@ -50,9 +50,9 @@ final class Recovery {
     private long start;
     private long end;
     private long proven;
-    private @Nullable CorruptLogException skipped;
+    private @Nullable CorruptWalException skipped;
 
-    private Recovery(Directory directory, LogState state, String bootId, long start) throws IOException {
+    private Recovery(Directory directory, WalState state, String bootId, long start) throws IOException {
         this.directory = directory;
         this.state = state;
         this.sameBoot = state.bootId().equals(bootId);
@@ -67,21 +67,21 @@ final class Recovery {
      *
      * @param neededFrom position from which all data must be present
      */
-    static Recovery examine(Directory directory, LogState state, String bootId, long neededFrom) throws IOException {
+    static Recovery examine(Directory directory, WalState state, String bootId, long neededFrom) throws IOException {
         Recovery recovery = new Recovery(directory, state, bootId, state.start());
         recovery.examine(neededFrom);
         return recovery;
     }
 
     /** Like {@link #examine}, but starts the WAL after any corrupt segment that holds no needed data. */
-    static Recovery examineNeeded(Directory directory, LogState state, String bootId, long neededFrom)
+    static Recovery examineNeeded(Directory directory, WalState state, String bootId, long neededFrom)
             throws IOException {
         Recovery recovery = new Recovery(directory, state, bootId, state.start());
         while (true) {
             try {
                 recovery.examine(neededFrom);
                 return recovery;
-            } catch (CorruptLogException e) {
+            } catch (CorruptWalException e) {
                 long after = recovery.positionAfter(e.file());
                 if (after < 0 || after > neededFrom) {
                     throw e;
@@ -93,7 +93,7 @@ final class Recovery {
     }
 
     private void examine(long neededFrom) throws IOException {
-        if (state.status() == LogState.Status.CREATING) {
+        if (state.status() == WalState.Status.CREATING) {
             examineUnfinishedCreation();
         } else {
             examineChain(neededFrom);
@@ -135,7 +135,7 @@ final class Recovery {
     }
 
     boolean closedCleanly() {
-        return state.status() == LogState.Status.CLOSED;
+        return state.status() == WalState.Status.CLOSED;
     }
 
     boolean sameBoot() {
@@ -145,7 +145,7 @@ final class Recovery {
     private void examineUnfinishedCreation() throws IOException {
         for (String name : names) {
             if (SideFormat.baseOf(name) >= 0 && name.endsWith(".log") && directory.size(name) > 0) {
-                throw new CorruptLogException(
+                throw new CorruptWalException(
                         name, state.start(), "segment holds data, but the creation of the WAL never completed");
             }
         }
@@ -167,7 +167,7 @@ final class Recovery {
             proven = Math.max(proven, scan.proven());
         }
         if (scans.isEmpty() ? leftFrom > neededFrom : scans.get(0).base() != start) {
-            throw new CorruptLogException(
+            throw new CorruptWalException(
                     SideFormat.logName(start),
                     start,
                     "the first segment is missing, and the data after position " + neededFrom + " is needed");
@@ -179,11 +179,11 @@ final class Recovery {
             requireNewest();
         }
         if (proven > end) {
-            throw new CorruptLogException(
+            throw new CorruptWalException(
                     SideFormat.logName(end), end, "WAL ends at " + end + " but was durable up to " + proven);
         }
         if (closedCleanly() && end != state.durable()) {
-            throw new CorruptLogException(
+            throw new CorruptWalException(
                     SideFormat.logName(end), end, "WAL ends at " + end + " but was closed at " + state.durable());
         }
     }
@@ -202,7 +202,7 @@ final class Recovery {
             last--;
         }
         if (last >= 0 && kept.get(last).sealed()) {
-            throw new CorruptLogException(
+            throw new CorruptWalException(
                     SideFormat.logName(end),
                     end,
                     "the newest segment is missing: it existed before the previous one was sealed"
@@ -230,7 +230,7 @@ final class Recovery {
             requireTorn(SideFormat.logName(end), found, false);
             discarded.add(scan);
         } else if (scan.base() < end) {
-            throw new CorruptLogException(
+            throw new CorruptWalException(
                     SideFormat.logName(scan.base()),
                     scan.base(),
                     "segment overlaps the previous one, which ends at " + end);
@@ -247,13 +247,13 @@ final class Recovery {
     /** Throws unless the invalid data at {@link #end} is a torn tail. */
     private void requireTorn(String file, String reason, boolean leftByKill) throws IOException {
         if (closedCleanly()) {
-            throw new CorruptLogException(file, end, reason + ", although the WAL was closed cleanly");
+            throw new CorruptWalException(file, end, reason + ", although the WAL was closed cleanly");
         }
         if (proven > end) {
-            throw new CorruptLogException(file, end, reason + ", although the WAL was durable up to " + proven);
+            throw new CorruptWalException(file, end, reason + ", although the WAL was durable up to " + proven);
         }
         if (sameBoot && !leftByKill) {
-            throw new CorruptLogException(file, end, reason + ", although the machine was not restarted");
+            throw new CorruptWalException(file, end, reason + ", although the machine was not restarted");
         }
     }
 
@@ -275,9 +275,9 @@ final class Recovery {
         }
         for (String name : names) {
             long base = SideFormat.baseOf(name);
-            if (base >= 0 && (base < start || state.status() == LogState.Status.CREATING)) {
+            if (base >= 0 && (base < start || state.status() == WalState.Status.CREATING)) {
                 directory.delete(name);
-            } else if (name.equals(LogState.TEMPORARY)) {
+            } else if (name.equals(WalState.TEMPORARY)) {
                 directory.delete(name);
             }
         }
@@ -310,7 +310,7 @@ final class Recovery {
     }
 
     private void truncate(String name, long size) throws IOException {
-        try (LogFile file = directory.openWrite(name)) {
+        try (WalFile file = directory.openWrite(name)) {
             file.truncate(size);
             file.sync();
         }

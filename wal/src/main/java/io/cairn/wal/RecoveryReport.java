@@ -13,4 +13,4 @@ package io.cairn.wal;
  * @param identity the replication ids found on disk
  */
 public record RecoveryReport(
-        boolean created, boolean closedCleanly, boolean sameBoot, long end, LogIdentity identity) {}
+        boolean created, boolean closedCleanly, boolean sameBoot, long end, WalIdentity identity) {}

@@ -14,12 +14,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class Region {
     private final Segment segment;
-    private final LogFile file;
+    private final WalFile file;
     private final long position;
     private final int length;
     private final AtomicBoolean released = new AtomicBoolean();
 
-    Region(Segment segment, LogFile file, long position, int length) {
+    Region(Segment segment, WalFile file, long position, int length) {
         this.segment = segment;
         this.file = file;
         this.position = position;

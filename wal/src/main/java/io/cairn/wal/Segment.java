@@ -37,12 +37,12 @@ final class Segment {
     private volatile boolean sealed;
     private volatile long checkedFrom; // later records were verified or written since the WAL was opened
 
-    private @Nullable LogFile data;
-    private @Nullable LogFile side;
+    private @Nullable WalFile data;
+    private @Nullable WalFile side;
     private long parts; // bytes of an incomplete record, written after the end
     private final CRC32C partsChecksum = new CRC32C();
 
-    private @Nullable LogFile reading;
+    private @Nullable WalFile reading;
     private int readers;
     private boolean retired;
 
@@ -74,7 +74,7 @@ final class Segment {
     /** Creates an active segment: first the side file with its header, then the empty segment file. */
     static Segment create(Directory directory, SideFormat.Header header) throws IOException {
         Segment segment = new Segment(directory, header);
-        LogFile side = directory.create(SideFormat.sideName(header.base()));
+        WalFile side = directory.create(SideFormat.sideName(header.base()));
         try {
             side.write(SideFormat.header(header), 0);
             segment.data = directory.create(SideFormat.logName(header.base()));
@@ -236,9 +236,9 @@ final class Segment {
                 entry = search.search(from + 1, entries) + 1;
             }
         }
-        LogFile bytes = open(data);
+        WalFile bytes = open(data);
         bytes.copyTo(bytes, Math.max(0, from - header.base()), end - header.base());
-        LogFile slots = open(side);
+        WalFile slots = open(side);
         slots.copyTo(slots, SideFormat.SLOT * entry, SideFormat.SLOT * (entries + 1));
     }
 
@@ -250,7 +250,7 @@ final class Segment {
 
     /** Writes the footer. The segment must be synced and must receive no more records. */
     void writeFooter() throws IOException {
-        LogFile file = open(side);
+        WalFile file = open(side);
         long at = SideFormat.SLOT * (entries + 1);
         try {
             file.write(SideFormat.footer(header.base(), end, entries), at);
@@ -270,8 +270,8 @@ final class Segment {
     }
 
     void closeWriters() throws IOException {
-        LogFile first = data;
-        LogFile second = side;
+        WalFile first = data;
+        WalFile second = side;
         data = null;
         side = null;
         try (first;
@@ -280,7 +280,7 @@ final class Segment {
         }
     }
 
-    private static LogFile open(@Nullable LogFile file) throws IOException {
+    private static WalFile open(@Nullable WalFile file) throws IOException {
         if (file == null) {
             throw new IOException("segment is not open for writing");
         }
@@ -290,7 +290,7 @@ final class Segment {
     // ---- reading
 
     /** Opens the segment file for a reader, which must {@link #release} it. Returns null if the segment is retired. */
-    synchronized @Nullable LogFile acquire() throws IOException {
+    synchronized @Nullable WalFile acquire() throws IOException {
         if (retired) {
             return null;
         }
@@ -299,7 +299,7 @@ final class Segment {
             try {
                 reading = directory.openRead(name);
             } catch (NoSuchFileException | FileNotFoundException e) {
-                throw new CorruptLogException(name, header.base(), "segment file was deleted externally");
+                throw new CorruptWalException(name, header.base(), "segment file was deleted externally");
             }
         }
         readers++;

@@ -29,7 +29,7 @@ final class SegmentChecks {
         Segment segment = lookup.containing(position);
         try {
             read(segment, position);
-        } catch (CorruptLogException e) {
+        } catch (CorruptWalException e) {
             markCorrupt(segment, e);
             throw e;
         }
@@ -50,7 +50,7 @@ final class SegmentChecks {
         if (segment.isChecked(from)) {
             return;
         }
-        LogFile log = lookup.held(segment.acquire(), from);
+        WalFile log = lookup.held(segment.acquire(), from);
         try (SideReader entries = lookup.held(segment.readEntries(), from)) {
             long index = entries.search(from + 1, segment.entries());
             long first = segment.base();
@@ -64,9 +64,9 @@ final class SegmentChecks {
                 long length = entries.end() - position;
                 switch (records.find(position - segment.base(), length, entries.checksum())) {
                     case VALID -> position = entries.end();
-                    case TRUNCATED -> throw new CorruptLogException(log.name(), position, "record is truncated");
+                    case TRUNCATED -> throw new CorruptWalException(log.name(), position, "record is truncated");
                     case DAMAGED ->
-                        throw new CorruptLogException(
+                        throw new CorruptWalException(
                                 log.name(), position, "record of " + length + " bytes fails its checksum");
                 }
             }
@@ -86,11 +86,11 @@ final class SegmentChecks {
             while (records.end() < end) {
                 // This process has written or recovered all these records, so none of them is a torn tail.
                 if (!records.next() || !records.verify()) {
-                    throw new CorruptLogException(names.get(0), records.end(), "a record is corrupt or missing");
+                    throw new CorruptWalException(names.get(0), records.end(), "a record is corrupt or missing");
                 }
             }
             if (isSealed && !SegmentScan.of(files, names, base).sealed()) {
-                throw new CorruptLogException(names.get(1), end, "the footer is corrupt");
+                throw new CorruptWalException(names.get(1), end, "the footer is corrupt");
             }
             return end - base;
         } catch (IOException e) {
@@ -98,12 +98,12 @@ final class SegmentChecks {
             if (!meansCorruption(e)) {
                 throw e;
             }
-            CorruptLogException found = e instanceof CorruptLogException known
+            CorruptWalException found = e instanceof CorruptWalException known
                     ? known
-                    : new CorruptLogException(
+                    : new CorruptWalException(
                             names.get(0),
                             base,
-                            e instanceof LogTooNewException ? "the header is corrupt" : e.toString());
+                            e instanceof WalTooNewException ? "the header is corrupt" : e.toString());
             markCorrupt(segment, found);
             throw found;
         }
@@ -111,11 +111,11 @@ final class SegmentChecks {
 
     /** Whether an error in a file that this process has written or recovered means that it is corrupt. */
     static boolean meansCorruption(IOException e) {
-        return e instanceof CorruptLogException || e instanceof LogTooNewException || LocalFiles.isDataLoss(e);
+        return e instanceof CorruptWalException || e instanceof WalTooNewException || LocalFiles.isDataLoss(e);
     }
 
     /** Marks a segment as corrupt, so that neither it nor any earlier segment is sent to replicas. */
-    synchronized void markCorrupt(Segment segment, CorruptLogException e) {
+    synchronized void markCorrupt(Segment segment, CorruptWalException e) {
         if (segment.end() > intactFrom) {
             intactFrom = segment.end();
             LOG.error("WAL segment is corrupt; replicas that need it will get a full resync file={}", e.file(), e);

@@ -83,7 +83,7 @@ record SegmentScan(
             Kind kind = names.contains(log) ? Kind.DIFFERENT : Kind.UNFINISHED;
             return withoutHeader(base, kind, side, "side file has " + sideSize + " bytes, less than a header", -1);
         }
-        try (LogFile sideFile = directory.openRead(side)) {
+        try (WalFile sideFile = directory.openRead(side)) {
             ByteBuffer slot = ByteBuffer.allocate(SideFormat.SLOT);
             sideFile.readFully(slot, 0);
             SideFormat.Header header = SideFormat.parseHeader(side, base, slot);
@@ -95,7 +95,7 @@ record SegmentScan(
                 Kind kind = sideSize == SideFormat.SLOT ? Kind.UNFINISHED : Kind.HALF_MISSING;
                 return withoutHeader(base, kind, log, "segment file is missing", provenDurable(sideFile, base, 0));
             }
-            try (LogFile logFile = directory.openRead(log)) {
+            try (WalFile logFile = directory.openRead(log)) {
                 SideReader tail = new SideReader(sideFile, base, 2);
                 long last = sideSize / SideFormat.SLOT - 2;
                 if (last > 0 && tail.slot(last) && tail.isFooter()) {
@@ -113,7 +113,7 @@ record SegmentScan(
     /**
      * The highest durable position recorded in an intact slot from entry {@code from} onwards, or -1 if there is none.
      */
-    private static long provenDurable(LogFile sideFile, long base, long from) throws IOException {
+    private static long provenDurable(WalFile sideFile, long base, long from) throws IOException {
         SideReader side = new SideReader(sideFile, base, 1024);
         long proven = -1;
         for (long i = from; side.slot(i); i++) {
@@ -126,23 +126,23 @@ record SegmentScan(
         return proven;
     }
 
-    private static SegmentScan sealed(SideFormat.Header header, SideReader tail, long sideSize, LogFile log)
+    private static SegmentScan sealed(SideFormat.Header header, SideReader tail, long sideSize, WalFile log)
             throws IOException {
         long base = header.base();
         long end = tail.footerEnd();
         long entries = tail.footerEntries();
         String side = SideFormat.sideName(base);
         if (sideSize != (entries + 2) * SideFormat.SLOT) {
-            throw new CorruptLogException(
+            throw new CorruptWalException(
                     side, base, "sealed with " + entries + " entries but is " + sideSize + " bytes long");
         }
         if (log.size() != end - base) {
-            throw new CorruptLogException(
+            throw new CorruptWalException(
                     log.name(), base, "sealed with " + (end - base) + " bytes but is " + log.size() + " bytes long");
         }
         tail.entry(entries - 1);
         if (tail.end() != end) {
-            throw new CorruptLogException(side, base, "footer has end " + end + ", last entry " + tail.end());
+            throw new CorruptWalException(side, base, "footer has end " + end + ", last entry " + tail.end());
         }
         return new SegmentScan(base, header, true, end, entries, tail.db(), tail.millis(), end, null);
     }
@@ -151,8 +151,8 @@ record SegmentScan(
     private static final class Unsealed {
         private final SideFormat.Header header;
         private final SideReader side;
-        private final LogFile sideFile;
-        private final LogFile log;
+        private final WalFile sideFile;
+        private final WalFile log;
         private final RecordBuffer records;
         private long end;
         private long entries;
@@ -160,7 +160,7 @@ record SegmentScan(
         private long millis;
         private long proven = -1;
 
-        Unsealed(SideFormat.Header header, LogFile sideFile, LogFile log) {
+        Unsealed(SideFormat.Header header, WalFile sideFile, WalFile log) {
             this.header = header;
             this.sideFile = sideFile;
             this.side = new SideReader(sideFile, header.base(), 1024);
@@ -188,7 +188,7 @@ record SegmentScan(
 
         private @Nullable Corruption next() throws IOException {
             if (side.isFooter()) {
-                throw new CorruptLogException(sideFile.name(), end, "bytes follow the footer of a sealed segment");
+                throw new CorruptWalException(sideFile.name(), end, "bytes follow the footer of a sealed segment");
             }
             if (!side.isEntry()) {
                 boolean last = sideFile.size() < (entries + 3) * SideFormat.SLOT && log.size() == end - header.base();

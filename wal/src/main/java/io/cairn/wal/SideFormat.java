@@ -89,8 +89,8 @@ final class SideFormat {
      * Parses a header.
      *
      * @return null if the slot is not an intact header
-     * @throws LogTooNewException if the header has a later format version
-     * @throws CorruptLogException if the header is intact but belongs to another segment
+     * @throws WalTooNewException if the header has a later format version
+     * @throws CorruptWalException if the header is intact but belongs to another segment
      */
     static @Nullable Header parseHeader(String file, long base, ByteBuffer slot) throws IOException {
         if (slot.getInt(0) != MAGIC) {
@@ -98,14 +98,14 @@ final class SideFormat {
         }
         int version = slot.getInt(4);
         if (Integer.compareUnsigned(version, VERSION) > 0) {
-            throw new LogTooNewException(file, Integer.toUnsignedLong(version), VERSION);
+            throw new WalTooNewException(file, Integer.toUnsignedLong(version), VERSION);
         }
         long found = slot.getLong(8);
         if (version != VERSION || slot.getInt(CHECKED) != check(found, slot, 0)) {
             return null;
         }
         if (found != base) {
-            throw new CorruptLogException(file, base, "header has base " + found + ", name has " + base);
+            throw new CorruptWalException(file, base, "header has base " + found + ", name has " + base);
         }
         return new Header(found, slot.getLong(16), slot.getInt(24));
     }

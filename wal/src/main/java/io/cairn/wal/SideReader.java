@@ -15,14 +15,14 @@ import java.nio.ByteBuffer;
 final class SideReader implements Closeable {
     private static final int CHUNK_SLOTS = 1024;
 
-    private final LogFile file;
+    private final WalFile file;
     private final long base;
     private final ByteBuffer chunk;
     private long chunkFirst; // index of the first entry in the chunk
     private int chunkCount;
     private int at; // offset of the current slot in the chunk
 
-    SideReader(LogFile file, long base, int chunkSlots) {
+    SideReader(WalFile file, long base, int chunkSlots) {
         this.file = file;
         this.base = base;
         this.chunk = ByteBuffer.allocate(chunkSlots * SideFormat.SLOT);
@@ -63,7 +63,7 @@ final class SideReader implements Closeable {
         }
         discardBuffer(); // the slot may have been read ahead while it was being written
         if (!slot(index) || !isEntry()) {
-            throw new CorruptLogException(file.name(), -1, "entry " + index + " is corrupt or missing");
+            throw new CorruptWalException(file.name(), -1, "entry " + index + " is corrupt or missing");
         }
     }
 

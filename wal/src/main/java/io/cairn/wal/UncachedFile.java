@@ -12,12 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A read-only {@link LogFile} that reads from the disk instead of the page cache, which can hold an intact copy of a
+ * A read-only {@link WalFile} that reads from the disk instead of the page cache, which can hold an intact copy of a
  * corrupt sector.
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class UncachedFile implements LogFile {
+final class UncachedFile implements WalFile {
     private static final int MAX_READ_BYTES = 256 << 10;
 
     /** Direct I/O needs offsets and lengths that are multiples of the block size of the file system. */
@@ -35,7 +35,7 @@ final class UncachedFile implements LogFile {
     }
 
     /** Opens a file for direct I/O, or for ordinary reads if the JVM or the file system does not support that. */
-    static LogFile open(Path file) throws IOException {
+    static WalFile open(Path file) throws IOException {
         String name = file.getFileName().toString();
         try {
             if (ALIGNMENT % Files.getFileStore(file).getBlockSize() == 0) {

@@ -27,15 +27,15 @@ import org.slf4j.LoggerFactory;
  *       the side files and the directory have been synced.
  *   <li>Readers never get a record that fails its checksum. Sealed segments are verified on first use, not on open.
  *   <li>After a failed sync, or a failed append that could not be rolled back, the WAL is permanently <i>failed</i>:
- *       every later append and sync throws {@link LogFailedException}, but reads still work.
+ *       every later append and sync throws {@link WalFailedException}, but reads still work.
  * </ul>
  *
  * <p>Life cycle: {@link #open} runs {@link Recovery}, and {@link #close} records a clean shutdown and the end position.
  * In between, the identity file holds the kernel's boot id, which helps to distinguish a torn tail from corruption.
  * Opening keeps the replication ids. Other nodes may have seen bytes that were lost, so a writer must
- * {@link #identity(LogIdentity) start a new history} before it appends.
+ * {@link #identity(WalIdentity) start a new history} before it appends.
  *
- * <p>{@link SideFormat} and {@link LogState} define the file formats; {@code docs/formats.md} has an example.
+ * <p>{@link SideFormat} and {@link WalState} define the file formats; {@code docs/formats.md} has an example.
  *
  * <pre>
  *   what                        guard
@@ -74,7 +74,7 @@ public final class Wal implements Closeable {
 
     private final Object stateLock = new Object();
 
-    private volatile LogIdentity identity;
+    private volatile WalIdentity identity;
     private volatile SyncPolicy policy;
 
     private long recordedStart; // the start stored in the identity file; guarded by stateLock
@@ -110,8 +110,8 @@ public final class Wal implements Closeable {
      * @param basePosition the start position of a new WAL; an existing WAL must hold all data after this position, but
      *     older segments may have been deleted or be corrupt
      * @param newId supplies the replication id of a new WAL
-     * @throws CorruptLogException if the WAL is corrupt in a way that a crash cannot explain; no file is modified
-     * @throws LogTooNewException if a later release wrote it
+     * @throws CorruptWalException if the WAL is corrupt in a way that a crash cannot explain; no file is modified
+     * @throws WalTooNewException if a later release wrote it
      */
     public static Wal open(
             Directory directory, WalOptions options, LongSupplier millis, long basePosition, Supplier<String> newId)
@@ -137,7 +137,7 @@ public final class Wal implements Closeable {
         }
         Closeable lock = directory.lock(LOCK);
         try {
-            return new LogOpener(directory, lock, options, newId).open(basePosition, baseDb, millis.getAsLong());
+            return new WalOpener(directory, lock, options, newId).open(basePosition, baseDb, millis.getAsLong());
         } catch (IOException | RuntimeException e) {
             lock.close();
             throw e;
@@ -152,7 +152,7 @@ public final class Wal implements Closeable {
     }
 
     /** The current and former replication ids. */
-    public LogIdentity identity() {
+    public WalIdentity identity() {
         return identity;
     }
 
@@ -160,11 +160,11 @@ public final class Wal implements Closeable {
      * Changes the replication ids. On return, the change and all previous appends are durable. Former ids that end
      * before the start of the WAL are dropped.
      */
-    public void identity(LogIdentity next) throws IOException {
+    public void identity(WalIdentity next) throws IOException {
         synchronized (stateLock) {
             sync();
             status.requireUsable();
-            writeState(LogState.Status.OPEN, policy, next);
+            writeState(WalState.Status.OPEN, policy, next);
         }
         logger.info(
                 "WAL replication ID changed id={} previous={} previousEnd={}",
@@ -186,7 +186,7 @@ public final class Wal implements Closeable {
             }
             sync();
             status.requireUsable();
-            writeState(LogState.Status.OPEN, next, identity);
+            writeState(WalState.Status.OPEN, next, identity);
             policy = next;
             sync(); // covers concurrent appends under the old policy
         }
@@ -244,7 +244,7 @@ public final class Wal implements Closeable {
      *
      * @param streamDb database selected in the stream after the record, or -1 if none is selected yet
      * @param recordMillis the record's timestamp, used for lag and retention
-     * @throws LogFailedException if an earlier failure stopped the WAL
+     * @throws WalFailedException if an earlier failure stopped the WAL
      * @throws RecordInDoubtException if the write failed and could not be rolled back; the WAL is then failed
      * @throws IOException if the write failed, for example on a full disk; it is rolled back, as it is after an
      *     {@link Error}
@@ -297,7 +297,7 @@ public final class Wal implements Closeable {
     /**
      * Makes all previous appends durable. Callers that arrive while a sync is in progress share the next one.
      *
-     * @throws LogFailedException if this or an earlier sync failed; the state on disk is then unknown, and a successful
+     * @throws WalFailedException if this or an earlier sync failed; the state on disk is then unknown, and a successful
      *     retry would prove nothing
      */
     public void sync() throws IOException {
@@ -329,7 +329,7 @@ public final class Wal implements Closeable {
     /**
      * Opens a reader of all bytes from {@code position} onwards.
      *
-     * @throws LogTruncatedException if the position is below {@link #start}
+     * @throws WalTruncatedException if the position is below {@link #start}
      * @throws IllegalArgumentException if it is beyond {@link #end}
      */
     public WalReader reader(long position) throws IOException {
@@ -345,7 +345,7 @@ public final class Wal implements Closeable {
      * Verifies the checksums from the record that contains the byte after {@code position} to the current end, skipping
      * records that are already verified.
      *
-     * @throws CorruptLogException at the first corrupt record
+     * @throws CorruptWalException at the first corrupt record
      */
     public void verify(long position) throws IOException {
         checks.checkAll(position, end());
@@ -354,7 +354,7 @@ public final class Wal implements Closeable {
     /**
      * Like {@link #verify}, but stops at the end of the segment. It may read the entire segment.
      *
-     * @throws CorruptLogException if a record is corrupt; {@link #intactFrom} then moves past the segment
+     * @throws CorruptWalException if a record is corrupt; {@link #intactFrom} then moves past the segment
      */
     public void verifySegment(long position) throws IOException {
         checks.check(position);
@@ -377,7 +377,7 @@ public final class Wal implements Closeable {
      * Verifies both files of a segment, even if it has been verified before, and returns the size of its records.
      *
      * @param files this WAL's directory, through which the caller can bypass the page cache
-     * @throws CorruptLogException if the segment is corrupt or unreadable; {@link #intactFrom} then moves past it
+     * @throws CorruptWalException if the segment is corrupt or unreadable; {@link #intactFrom} then moves past it
      */
     public long scrubSegment(long base, Directory files) throws IOException {
         Segment segment = segments.containing(base);
@@ -393,7 +393,7 @@ public final class Wal implements Closeable {
         synchronized (stateLock) {
             status.requireUsable();
             try {
-                if (LogState.read(files) != null) {
+                if (WalState.read(files) != null) {
                     return true;
                 }
             } catch (IOException e) {
@@ -401,7 +401,7 @@ public final class Wal implements Closeable {
                     throw e;
                 }
             }
-            writeState(LogState.Status.OPEN, policy, identity);
+            writeState(WalState.Status.OPEN, policy, identity);
             return false;
         }
     }
@@ -454,9 +454,9 @@ public final class Wal implements Closeable {
     /**
      * Retains all data after {@code position} for a replica, until the pin is advanced or closed.
      *
-     * @throws LogTruncatedException if the position is below {@link #start}
+     * @throws WalTruncatedException if the position is below {@link #start}
      */
-    public Pin pin(long position) throws LogTruncatedException {
+    public Pin pin(long position) throws WalTruncatedException {
         return pin(position, true);
     }
 
@@ -465,7 +465,7 @@ public final class Wal implements Closeable {
      *
      * @param isReplica whether the reader could replace this node once it has caught up
      */
-    public Pin pin(long position, boolean isReplica) throws LogTruncatedException {
+    public Pin pin(long position, boolean isReplica) throws WalTruncatedException {
         if (position > end()) {
             throw new IllegalArgumentException("pin position " + position + " is beyond the end " + end());
         }
@@ -523,20 +523,20 @@ public final class Wal implements Closeable {
                     limit -> retention.choose(segments.all(), end(), Math.min(limit, proven), nowMillis, missingBytes));
             if (next > recordedStart) {
                 logger.info("deleting old WAL segments from={} to={} end={}", recordedStart, next, end());
-                writeState(LogState.Status.OPEN, policy, identity);
+                writeState(WalState.Status.OPEN, policy, identity);
             }
             retention.delete(segments.removeBefore(next));
         }
     }
 
-    private void writeState(LogState.Status nextStatus, SyncPolicy nextPolicy, LogIdentity nextIdentity)
+    private void writeState(WalState.Status nextStatus, SyncPolicy nextPolicy, WalIdentity nextIdentity)
             throws IOException {
         long start = pins.start();
-        LogIdentity kept = nextIdentity.reachingTo(start);
-        LogState next = new LogState(nextStatus, nextPolicy, start, durable(), kept, bootId);
+        WalIdentity kept = nextIdentity.reachingTo(start);
+        WalState next = new WalState(nextStatus, nextPolicy, start, durable(), kept, bootId);
         next.prepare(directory);
         try {
-            LogState.publish(directory);
+            WalState.publish(directory);
         } catch (IOException e) {
             throw status.fail(e); // either version of the identity file may be on disk
         }
@@ -552,7 +552,7 @@ public final class Wal implements Closeable {
      * @param dbAtEnd database selected in the stream at {@code to}
      * @throws IOException if the copy failed; the target then holds no valid WAL
      */
-    public void copyTo(Directory target, long to, int dbAtEnd, LogIdentity next) throws IOException {
+    public void copyTo(Directory target, long to, int dbAtEnd, WalIdentity next) throws IOException {
         lookup.check(to);
         synchronized (stateLock) {
             if (status.failure() == null) {
@@ -560,8 +560,8 @@ public final class Wal implements Closeable {
                 status.requireUsable();
             }
             long start = pins.start();
-            LogPrefix.copy(directory, segments.all(), to, dbAtEnd, target);
-            new LogState(LogState.Status.CLOSED, policy, start, to, next.reachingTo(start), bootId).write(target);
+            WalPrefix.copy(directory, segments.all(), to, dbAtEnd, target);
+            new WalState(WalState.Status.CLOSED, policy, start, to, next.reachingTo(start), bootId).write(target);
         }
     }
 
@@ -580,9 +580,9 @@ public final class Wal implements Closeable {
             try {
                 if (status.failure() == null) {
                     syncer.close(appender::dropUnfinished);
-                    writeState(LogState.Status.CLOSED, policy, identity);
+                    writeState(WalState.Status.CLOSED, policy, identity);
                 } else {
-                    LogState.distrustPageCache(directory, policy, pins.start(), durable(), identity);
+                    WalState.distrustPageCache(directory, policy, pins.start(), durable(), identity);
                 }
             } finally {
                 status.close();

@@ -27,12 +27,12 @@ public final class WalCursor implements Closeable {
      * @param segments the base positions of the retained segments in ascending order; never empty
      * @param durable a position up to which the WAL must have records
      */
-    public record Extent(LogIdentity identity, List<Long> segments, long durable) {
+    public record Extent(WalIdentity identity, List<Long> segments, long durable) {
         /** Reads the current extent. */
         public static Extent of(Directory directory) throws IOException {
-            LogState state = LogState.read(directory);
+            WalState state = WalState.read(directory);
             if (state == null) {
-                throw new CorruptLogException(LogState.FILE, -1, "identity file is missing");
+                throw new CorruptWalException(WalState.FILE, -1, "identity file is missing");
             }
             List<Long> bases = bases(directory).stream()
                     .filter(base -> base >= state.start())
@@ -67,7 +67,7 @@ public final class WalCursor implements Closeable {
         }
     }
 
-    private record OpenSegment(long base, SideReader entries, LogFile log, RecordBuffer records) {}
+    private record OpenSegment(long base, SideReader entries, WalFile log, RecordBuffer records) {}
 
     private final Directory directory;
     private final WalOptions options;
@@ -91,8 +91,8 @@ public final class WalCursor implements Closeable {
     /**
      * Moves to the next record, without reading its bytes. Returns false if there is none yet; the call can be repeated.
      *
-     * @throws LogTruncatedException if the record has been deleted by retention
-     * @throws CorruptLogException if the record is missing although the WAL continues
+     * @throws WalTruncatedException if the record has been deleted by retention
+     * @throws CorruptWalException if the record is missing although the WAL continues
      */
     public boolean next() throws IOException {
         if (advance()) {
@@ -105,7 +105,7 @@ public final class WalCursor implements Closeable {
         }
         long first = Extent.of(directory).start();
         if (first > end) {
-            throw new LogTruncatedException(end, first);
+            throw new WalTruncatedException(end, first);
         }
         OpenSegment open = segment;
         boolean isInvalid =
@@ -144,7 +144,7 @@ public final class WalCursor implements Closeable {
 
     /** Switches to the segment with the given base. Returns null if it does not exist or is not completely created. */
     private @Nullable OpenSegment open(long base) throws IOException {
-        LogFile side = null;
+        WalFile side = null;
         try {
             side = directory.openRead(SideFormat.sideName(base));
             ByteBuffer slot = ByteBuffer.allocate(SideFormat.SLOT);
@@ -156,7 +156,7 @@ public final class WalCursor implements Closeable {
                 }
                 return null;
             }
-            LogFile log = directory.openRead(SideFormat.logName(base));
+            WalFile log = directory.openRead(SideFormat.logName(base));
             close();
             segment = new OpenSegment(base, new SideReader(side, base, 1024), log, new RecordBuffer(log));
             side = null;
@@ -174,8 +174,8 @@ public final class WalCursor implements Closeable {
 
     /** Throws unless recovery would truncate the WAL at or before this position. */
     private void requireTornTail(String file, long position, String reason) throws IOException {
-        if (ExaminedLog.of(directory, options, position).end() > position) {
-            throw new CorruptLogException(file, position, reason);
+        if (ExaminedWal.of(directory, options, position).end() > position) {
+            throw new CorruptWalException(file, position, reason);
         }
     }
 
@@ -183,7 +183,7 @@ public final class WalCursor implements Closeable {
      * Verifies the checksum of the current record. If it fails, the cursor moves back before the record, and the
      * result is false if the record belongs to a torn tail.
      *
-     * @throws CorruptLogException if the record is corrupt
+     * @throws CorruptWalException if the record is corrupt
      */
     public boolean verify() throws IOException {
         OpenSegment open = Objects.requireNonNull(segment, "no current record");
@@ -213,7 +213,7 @@ public final class WalCursor implements Closeable {
         into.limit(into.position() + (int) Math.min(into.remaining(), end - position));
         open.log.readFully(into, position - open.base);
         if (into.hasRemaining()) {
-            throw new CorruptLogException(open.log.name(), start, "record is truncated");
+            throw new CorruptWalException(open.log.name(), start, "record is truncated");
         }
     }
 

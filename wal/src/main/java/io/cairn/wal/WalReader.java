@@ -21,7 +21,7 @@ public final class WalReader implements Closeable {
     private final LongSupplier limit;
     private long position;
     private @Nullable Segment segment;
-    private @Nullable LogFile file;
+    private @Nullable WalFile file;
 
     /** @param limit supplies the position up to which reading is currently allowed */
     WalReader(Wal wal, long position, LongSupplier limit) throws IOException {
@@ -45,7 +45,7 @@ public final class WalReader implements Closeable {
     /**
      * Reads available bytes into {@code dst} and returns their number, which is 0 if there are none.
      *
-     * @throws CorruptLogException if the data is corrupt
+     * @throws CorruptWalException if the data is corrupt
      */
     public int read(ByteBuffer dst) throws IOException {
         int total = 0;
@@ -62,7 +62,7 @@ public final class WalReader implements Closeable {
             try {
                 int n = file().readFully(dst, position - segment().base());
                 if (n < length) {
-                    throw new CorruptLogException(file().name(), position, "segment file is shorter than expected");
+                    throw new CorruptWalException(file().name(), position, "segment file is shorter than expected");
                 }
             } finally {
                 dst.limit(originalLimit);
@@ -125,15 +125,15 @@ public final class WalReader implements Closeable {
 
     private void openSegment() throws IOException {
         Segment containing = wal.lookup().containing(position);
-        LogFile opened;
+        WalFile opened;
         try {
             opened = containing.acquire();
-        } catch (CorruptLogException e) {
+        } catch (CorruptWalException e) {
             wal.checks().markCorrupt(containing, e);
             throw e;
         }
         if (opened == null) {
-            throw new LogTruncatedException(position, wal.start());
+            throw new WalTruncatedException(position, wal.start());
         }
         segment = containing;
         file = opened;
@@ -155,7 +155,7 @@ public final class WalReader implements Closeable {
         return segment;
     }
 
-    private LogFile file() throws IOException {
+    private WalFile file() throws IOException {
         if (file == null) {
             throw new IOException("The reader is closed");
         }

@@ -51,9 +51,9 @@ final class WalStatus {
     }
 
     /** Latches a failure, notifies the listeners if it is the first, and returns the exception to throw. */
-    LogFailedException fail(Throwable thrown) {
+    WalFailedException fail(Throwable thrown) {
         IOException cause = thrown instanceof IOException failed ? failed : new IOException(thrown.toString(), thrown);
-        LogFailedException latched = new LogFailedException(cause);
+        WalFailedException latched = new WalFailedException(cause);
         boolean isFirst;
         synchronized (this) {
             isFirst = first == null;
@@ -76,7 +76,7 @@ final class WalStatus {
     void requireUsable() throws IOException {
         IOException cause = first;
         if (cause != null) {
-            throw new LogFailedException(cause);
+            throw new WalFailedException(cause);
         }
         if (closed) {
             throw new IOException("The WAL is closed");

@@ -28,7 +28,7 @@ class CrashIT {
             try (Wal wal = Wal.open(FsDirectory.open(path), WalOptions.defaults(), () -> 0, 0, () -> Logs.NEXT_ID)) {
                 assertTrue(wal.end() >= acknowledged, "end " + wal.end() + " acknowledged " + acknowledged);
                 assertFalse(wal.recovery().closedCleanly());
-                assertEquals(LogIdentity.of(Logs.ID), wal.identity());
+                assertEquals(WalIdentity.of(Logs.ID), wal.identity());
                 Logs.replay(wal, wal.start(), (start, bytes, db, millis) -> {
                     for (int i = 0; i < bytes.limit() - bytes.position(); i++) {
                         if (bytes.get(bytes.position() + i) != CrashChild.byteAt(start + i)) {

@@ -53,19 +53,19 @@ class DeletedSegmentsTest {
     }
 
     private void assertBeginsAt(long start, long neededFrom, List<String> expected) throws IOException {
-        ExaminedLog examined = ExaminedLog.of(directory, options(64, SyncPolicy.EVERYSEC, boot), neededFrom);
+        ExaminedWal examined = ExaminedWal.of(directory, options(64, SyncPolicy.EVERYSEC, boot), neededFrom);
         assertEquals(start, examined.start());
         try (Wal wal = open(neededFrom)) {
             assertEquals(start, wal.start());
             assertEquals(start, wal.segmentList().all()[0].base());
             assertEquals(1190, wal.end());
             assertEquals(expected, records(wal));
-            assertThrows(LogTruncatedException.class, () -> wal.reader(start - 1));
-            assertThrows(LogTruncatedException.class, () -> wal.pin(start - 1));
+            assertThrows(WalTruncatedException.class, () -> wal.reader(start - 1));
+            assertThrows(WalTruncatedException.class, () -> wal.pin(start - 1));
             assertEquals(
                     start > 1060 ? List.of() : List.of(Logs.ID),
                     wal.identity().formers().stream()
-                            .map(LogIdentity.Former::id)
+                            .map(WalIdentity.Former::id)
                             .toList());
             append(wal, "next");
         }
@@ -79,7 +79,7 @@ class DeletedSegmentsTest {
 
     private void assertRefused(long neededFrom) {
         List<String> before = files(directory);
-        assertThrows(CorruptLogException.class, () -> open(neededFrom));
+        assertThrows(CorruptWalException.class, () -> open(neededFrom));
         assertEquals(before, files(directory));
     }
 
@@ -202,12 +202,12 @@ class DeletedSegmentsTest {
                     WalReader ahead = wal.reader(1120)) {
                 delete(".log", 1000, 1060);
                 assertEquals(60, behind.read(bytes), "it has the file open");
-                assertThrows(CorruptLogException.class, () -> behind.read(bytes.clear()));
+                assertThrows(CorruptWalException.class, () -> behind.read(bytes.clear()));
                 assertEquals(1120, wal.intactFrom());
                 assertEquals(60, ahead.read(bytes.clear()));
             }
             delete(".log", 1180);
-            assertThrows(CorruptLogException.class, () -> wal.reader(1180));
+            assertThrows(CorruptWalException.class, () -> wal.reader(1180));
             append(wal, "next");
             assertEquals(1190, wal.intactFrom());
             assertEquals(List.of("next"), records(wal, 1190), "written where it can be read");

@@ -45,32 +45,32 @@ class FormatTest {
     void identityOfVersionOneIsRead() throws IOException {
         String head = "43524e49 01 01 01 00 00000000000003e8 00000000000007d0";
         assertEquals(
-                new LogState(
-                        LogState.Status.OPEN,
+                new WalState(
+                        WalState.Status.OPEN,
                         SyncPolicy.EVERYSEC,
                         1000,
                         2000,
-                        LogIdentity.of("old").continuedAs("new", 1500),
+                        WalIdentity.of("old").continuedAs("new", 1500),
                         "boot"),
                 parse(head + "00000000000005dc 03 6e6577 03 6f6c64 04 626f6f74"));
         assertEquals(
-                new LogState(LogState.Status.OPEN, SyncPolicy.EVERYSEC, 1000, 2000, LogIdentity.of("new"), "boot"),
+                new WalState(WalState.Status.OPEN, SyncPolicy.EVERYSEC, 1000, 2000, WalIdentity.of("new"), "boot"),
                 parse(head + "ffffffffffffffff 03 6e6577 00 04 626f6f74"));
     }
 
     /** Versions before could write so while a sync was under way. */
     @Test
     void durableOffsetBeforeTheStartIsRaisedToTheStart() throws IOException {
-        LogState state = parse("43524e49 02 01 01 00 00000000000007d0 00000000000003e8 03 6e6577 04 626f6f74 00000000");
+        WalState state = parse("43524e49 02 01 01 00 00000000000007d0 00000000000003e8 03 6e6577 04 626f6f74 00000000");
         assertEquals(2000, state.start());
         assertEquals(2000, state.durable());
     }
 
-    private static LogState parse(String hex) throws IOException {
+    private static WalState parse(String hex) throws IOException {
         byte[] content = HexFormat.of().parseHex(hex.replace(" ", ""));
         CRC32C crc = new CRC32C();
         crc.update(content);
-        return LogState.parse(ByteBuffer.allocate(content.length + 4)
+        return WalState.parse(ByteBuffer.allocate(content.length + 4)
                 .put(content)
                 .putInt((int) crc.getValue())
                 .flip());
@@ -104,18 +104,18 @@ class FormatTest {
 
     @Test
     void identityKeepsEveryField() throws IOException {
-        for (LogState.Status status : LogState.Status.values()) {
+        for (WalState.Status status : WalState.Status.values()) {
             for (SyncPolicy policy : SyncPolicy.values()) {
-                LogState state = new LogState(
+                WalState state = new WalState(
                         status,
                         policy,
                         5,
                         1L << 60,
-                        LogIdentity.of("b".repeat(64)).continuedAs("c", 0).continuedAs("a", 7),
+                        WalIdentity.of("b".repeat(64)).continuedAs("c", 0).continuedAs("a", 7),
                         "boot");
-                assertEquals(state, LogState.parse(state.encode()));
+                assertEquals(state, WalState.parse(state.encode()));
             }
         }
-        assertThrows(CorruptLogException.class, () -> LogState.parse(ByteBuffer.allocate(0)));
+        assertThrows(CorruptWalException.class, () -> WalState.parse(ByteBuffer.allocate(0)));
     }
 }

@@ -179,7 +179,7 @@ class GroupSyncTest {
             append(wal, "one");
             sync.requestSync(wal.end());
             assertTrue(failed.await(30, TimeUnit.SECONDS));
-            assertThrows(LogFailedException.class, sync::runOnce);
+            assertThrows(WalFailedException.class, sync::runOnce);
         }
     }
 

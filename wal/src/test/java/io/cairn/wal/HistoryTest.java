@@ -31,7 +31,7 @@ class HistoryTest {
                 fresh.losePower(0, 512);
             }
             try (Wal reopened = open(fresh, nextBoot, SyncPolicy.EVERYSEC)) {
-                assertEquals(LogIdentity.of(Logs.ID), reopened.identity());
+                assertEquals(WalIdentity.of(Logs.ID), reopened.identity());
                 assertEquals(nextBoot.equals("boot") ? 1011 : 1006, reopened.end());
                 assertEquals(nextBoot.equals("boot"), reopened.recovery().sameBoot());
                 assertFalse(reopened.recovery().closedCleanly());
@@ -70,12 +70,12 @@ class HistoryTest {
             wal.identity(wal.identity().continuedAs(id, wal.end()));
         }
         append(wal, text, text);
-        LogIdentity all = new LogIdentity(
+        WalIdentity all = new WalIdentity(
                 "fourth",
                 List.of(
-                        new LogIdentity.Former("third", 1180),
-                        new LogIdentity.Former("second", 1120),
-                        new LogIdentity.Former(Logs.ID, 1060)));
+                        new WalIdentity.Former("third", 1180),
+                        new WalIdentity.Former("second", 1120),
+                        new WalIdentity.Former(Logs.ID, 1060)));
         assertEquals(all, wal.identity());
         wal.sync();
         directory.losePower(0, 512);
@@ -95,8 +95,8 @@ class HistoryTest {
 
     @Test
     void positionsAreValidUnderEachIdUpToItsEnd() {
-        LogIdentity identity =
-                LogIdentity.of("a").continuedAs("b", 10).continuedAs("c", 20).continuedAs("d", 20);
+        WalIdentity identity =
+                WalIdentity.of("a").continuedAs("b", 10).continuedAs("c", 20).continuedAs("d", 20);
         assertEquals(List.of("d", "c", "b", "a"), identity.idsAt(10));
         assertEquals(List.of("d", "c", "b"), identity.idsAt(20));
         assertEquals(List.of("d"), identity.idsAt(21));
@@ -109,7 +109,7 @@ class HistoryTest {
 
     @Test
     void truncatingAHistoryAlsoTruncatesItsFormerIds() {
-        LogIdentity cut = LogIdentity.of("a").continuedAs("b", 20).continuedAs("c", 15);
+        WalIdentity cut = WalIdentity.of("a").continuedAs("b", 20).continuedAs("c", 15);
         assertEquals(15, cut.endOf("a"));
         assertEquals(15, cut.endOf("b"));
     }
@@ -117,30 +117,30 @@ class HistoryTest {
     /** What will come is the primary's; how far ids go that it does not know, nobody does. */
     @Test
     void replicaAdoptsThePrimarysIds() {
-        LogIdentity follower = LogIdentity.of("a").continuedAs("b", 20).continuedAs("own", 30);
-        LogIdentity primary =
-                new LogIdentity("new", List.of(new LogIdentity.Former("c", 50), new LogIdentity.Former("b", 40)));
+        WalIdentity follower = WalIdentity.of("a").continuedAs("b", 20).continuedAs("own", 30);
+        WalIdentity primary =
+                new WalIdentity("new", List.of(new WalIdentity.Former("c", 50), new WalIdentity.Former("b", 40)));
         assertEquals(
-                new LogIdentity(
+                new WalIdentity(
                         "new",
                         List.of(
-                                new LogIdentity.Former("c", 50),
-                                new LogIdentity.Former("b", 40),
-                                new LogIdentity.Former("own", 35),
-                                new LogIdentity.Former("a", 20))),
+                                new WalIdentity.Former("c", 50),
+                                new WalIdentity.Former("b", 40),
+                                new WalIdentity.Former("own", 35),
+                                new WalIdentity.Former("a", 20))),
                 follower.followedBy(primary, 35));
     }
 
     /** It was told that b goes up to 40 by a node that it does not follow any more. */
     @Test
     void replicaDiscardsTheIdsOfAPreviousPrimary() {
-        LogIdentity told = new LogIdentity("a", List.of(new LogIdentity.Former("b", 40)));
-        assertEquals(35, told.followedBy(LogIdentity.of("other"), 35).endOf("b"));
+        WalIdentity told = new WalIdentity("a", List.of(new WalIdentity.Former("b", 40)));
+        assertEquals(35, told.followedBy(WalIdentity.of("other"), 35).endOf("b"));
     }
 
     @Test
     void reusedIdIsNoLongerAFormerId() {
-        LogIdentity back = LogIdentity.of("a").continuedAs("b", 20).continuedAs("a", 20);
+        WalIdentity back = WalIdentity.of("a").continuedAs("b", 20).continuedAs("a", 20);
         assertEquals(List.of("a", "b"), back.idsAt(20));
         assertEquals(List.of("a"), back.idsAt(21));
     }
@@ -153,7 +153,7 @@ class HistoryTest {
         append(wal, "two");
         directory.losePower(0, 512);
         try (Wal reopened = open(directory, "next boot")) {
-            assertEquals(LogIdentity.of(Logs.ID).continuedAs("promoted", 1003), reopened.identity());
+            assertEquals(WalIdentity.of(Logs.ID).continuedAs("promoted", 1003), reopened.identity());
             assertEquals(1003, reopened.end());
         }
     }
@@ -163,7 +163,7 @@ class HistoryTest {
         for (int step = 1; step < 20; step++) {
             SimulatedDirectory fresh = new SimulatedDirectory(step);
             Wal wal = open(fresh, "boot");
-            LogIdentity next = LogIdentity.of("next");
+            WalIdentity next = WalIdentity.of("next");
             fresh.crashAt(step);
             boolean returned = true;
             try {
@@ -175,7 +175,7 @@ class HistoryTest {
             try (Wal reopened = open(fresh, "boot")) {
                 assertTrue(
                         reopened.identity().equals(next)
-                                || (!returned && reopened.identity().equals(LogIdentity.of(Logs.ID))),
+                                || (!returned && reopened.identity().equals(WalIdentity.of(Logs.ID))),
                         "step " + step + " " + reopened.identity());
             }
         }
@@ -234,11 +234,11 @@ class HistoryTest {
 
     @Test
     void identityRefusesInvalidIdsAndOffsets() {
-        assertThrows(IllegalArgumentException.class, () -> LogIdentity.of(""));
-        assertThrows(IllegalArgumentException.class, () -> LogIdentity.of("with space"));
-        assertThrows(IllegalArgumentException.class, () -> LogIdentity.of("x".repeat(65)));
-        assertThrows(IllegalArgumentException.class, () -> new LogIdentity.Former("b", -1));
-        List<LogIdentity.Former> rising = List.of(new LogIdentity.Former("b", 1), new LogIdentity.Former("c", 2));
-        assertThrows(IllegalArgumentException.class, () -> new LogIdentity("a", rising));
+        assertThrows(IllegalArgumentException.class, () -> WalIdentity.of(""));
+        assertThrows(IllegalArgumentException.class, () -> WalIdentity.of("with space"));
+        assertThrows(IllegalArgumentException.class, () -> WalIdentity.of("x".repeat(65)));
+        assertThrows(IllegalArgumentException.class, () -> new WalIdentity.Former("b", -1));
+        List<WalIdentity.Former> rising = List.of(new WalIdentity.Former("b", 1), new WalIdentity.Former("c", 2));
+        assertThrows(IllegalArgumentException.class, () -> new WalIdentity("a", rising));
     }
 }

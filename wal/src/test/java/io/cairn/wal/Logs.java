@@ -27,7 +27,7 @@ final class Logs {
     }
 
     static Wal open(Directory directory, String boot, SyncPolicy policy) throws IOException {
-        boolean first = !directory.list().contains(LogState.FILE);
+        boolean first = !directory.list().contains(WalState.FILE);
         return Wal.open(directory, options(64, policy, boot), () -> 5, 1000, () -> first ? ID : NEXT_ID);
     }
 

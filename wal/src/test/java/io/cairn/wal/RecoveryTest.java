@@ -65,10 +65,10 @@ class RecoveryTest {
 
     private void assertRefused(String boot, String file) {
         List<String> before = files(directory);
-        CorruptLogException refusal = assertThrows(CorruptLogException.class, () -> open(directory, boot));
+        CorruptWalException refusal = assertThrows(CorruptWalException.class, () -> open(directory, boot));
         assertEquals(file, refusal.file(), refusal.getMessage());
         assertEquals(before, files(directory), "a refused log is left as it is");
-        CorruptLogException again = assertThrows(CorruptLogException.class, () -> open(directory, boot));
+        CorruptWalException again = assertThrows(CorruptWalException.class, () -> open(directory, boot));
         assertEquals(refusal.getMessage(), again.getMessage(), "the lock is free and the reason the same");
     }
 
@@ -223,18 +223,18 @@ class RecoveryTest {
 
     private static void assertNotSilentlyAltered(SimulatedDirectory flipped, String boot, String where) {
         List<String> found;
-        LogIdentity identity;
+        WalIdentity identity;
         try (Wal wal = open(flipped, boot)) {
             identity = wal.identity();
             found = records(wal);
-        } catch (CorruptLogException | LogTooNewException e) {
+        } catch (CorruptWalException | WalTooNewException e) {
             return;
         } catch (IOException e) {
             throw new AssertionError(where, e);
         }
         List<String> least = boot.equals("boot") ? RECORDS : FIVE;
         assertTrue(found.equals(RECORDS) || found.equals(least), () -> where + " gave " + found);
-        assertEquals(LogIdentity.of(Logs.ID), identity, where);
+        assertEquals(WalIdentity.of(Logs.ID), identity, where);
     }
 
     @Test
@@ -247,14 +247,14 @@ class RecoveryTest {
 
     @Test
     void refusesLaterVersionAsTooNew() {
-        for (String file : List.of(FIRST + ".side", ACTIVE + ".side", LogState.FILE)) {
+        for (String file : List.of(FIRST + ".side", ACTIVE + ".side", WalState.FILE)) {
             byte[] content = directory.content(file);
             byte[] newer = content.clone();
-            newer[file.equals(LogState.FILE) ? 4 : 7] = 3;
+            newer[file.equals(WalState.FILE) ? 4 : 7] = 3;
             directory.replace(file, newer);
             List<String> before = files(directory);
             for (String boot : List.of("boot", "next boot")) {
-                LogTooNewException refusal = assertThrows(LogTooNewException.class, () -> open(directory, boot));
+                WalTooNewException refusal = assertThrows(WalTooNewException.class, () -> open(directory, boot));
                 assertTrue(String.valueOf(refusal.getMessage()).contains(file), refusal.getMessage());
             }
             assertEquals(before, files(directory));
@@ -296,24 +296,24 @@ class RecoveryTest {
 
     @Test
     void refusesMissingIdentity() {
-        directory.remove(LogState.FILE);
-        assertRefused("boot", LogState.FILE);
+        directory.remove(WalState.FILE);
+        assertRefused("boot", WalState.FILE);
     }
 
     @Test
     void refusesIdentityWithoutSegments() {
-        directory.list().stream().filter(name -> !name.equals(LogState.FILE)).forEach(directory::remove);
+        directory.list().stream().filter(name -> !name.equals(WalState.FILE)).forEach(directory::remove);
         assertRefused("boot", FIRST + ".log");
         assertRefused("next boot", FIRST + ".log");
     }
 
     @Test
     void refusesIdentityOfAnyOtherLength() {
-        byte[] content = directory.content(LogState.FILE);
+        byte[] content = directory.content(WalState.FILE);
         for (int length = 0; length < content.length + 8; length++) {
             if (length != content.length) {
-                directory.replace(LogState.FILE, Arrays.copyOf(content, length));
-                assertRefused("boot", LogState.FILE);
+                directory.replace(WalState.FILE, Arrays.copyOf(content, length));
+                assertRefused("boot", WalState.FILE);
             }
         }
     }
@@ -333,12 +333,12 @@ class RecoveryTest {
             for (int bytes : new int[] {1, 31, 32, 33}) {
                 for (String boot : List.of("boot", "next boot")) {
                     add(file, bytes);
-                    assertThrows(CorruptLogException.class, () -> open(directory, boot), file + " longer");
+                    assertThrows(CorruptWalException.class, () -> open(directory, boot), file + " longer");
                     directory.replace(file, content);
                     boolean footerOnly = bytes == SideFormat.SLOT && file.endsWith(".side") && !file.startsWith(ACTIVE);
                     if (content.length > bytes && !footerOnly) { // without the footer all records are checked
                         cut(file, bytes);
-                        assertThrows(CorruptLogException.class, () -> open(directory, boot), file + " shorter");
+                        assertThrows(CorruptWalException.class, () -> open(directory, boot), file + " shorter");
                         directory.replace(file, content);
                     }
                 }
@@ -370,7 +370,7 @@ class RecoveryTest {
     void findsFlippedBitOfSealedSegmentWhenItIsRead() throws IOException {
         directory.flipBit(MIDDLE + ".log", 35 * 8);
         try (Wal wal = open(directory, "boot")) {
-            CorruptLogException found = assertThrows(CorruptLogException.class, () -> wal.verify(wal.start()));
+            CorruptWalException found = assertThrows(CorruptWalException.class, () -> wal.verify(wal.start()));
             assertEquals(MIDDLE + ".log", found.file());
             assertEquals(1090, found.position());
             wal.verify(1120);

@@ -131,7 +131,7 @@ class RetentionTest {
         wal.retain(0);
         assertEquals(1300, wal.start());
         assertEquals(List.of(second), wal.pins());
-        assertThrows(LogTruncatedException.class, () -> wal.pin(1299));
+        assertThrows(WalTruncatedException.class, () -> wal.pin(1299));
         assertThrows(IllegalArgumentException.class, () -> wal.pin(1601));
     }
 
@@ -152,8 +152,8 @@ class RetentionTest {
         wal.retain(0);
         assertEquals(0, wal.streamDbAt(1300));
         assertEquals(5000, wal.millisAt(1300));
-        assertThrows(LogTruncatedException.class, () -> wal.streamDbAt(1299));
-        assertThrows(LogTruncatedException.class, () -> wal.millisAt(1299));
-        assertThrows(LogTruncatedException.class, () -> wal.verify(1240));
+        assertThrows(WalTruncatedException.class, () -> wal.streamDbAt(1299));
+        assertThrows(WalTruncatedException.class, () -> wal.millisAt(1299));
+        assertThrows(WalTruncatedException.class, () -> wal.verify(1240));
     }
 }

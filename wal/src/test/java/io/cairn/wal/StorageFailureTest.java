@@ -116,9 +116,9 @@ class StorageFailureTest {
                 throw new OutOfMemoryError("simulated");
             }
         });
-        assertThrows(LogFailedException.class, wal::sync);
+        assertThrows(WalFailedException.class, wal::sync);
         directory.heal();
-        assertThrows(LogFailedException.class, wal::sync);
+        assertThrows(WalFailedException.class, wal::sync);
         assertEquals(1000, wal.durable());
     }
 
@@ -172,9 +172,9 @@ class StorageFailureTest {
         });
         assertThrows(RecordInDoubtException.class, () -> append(wal, "lost"));
         directory.heal();
-        assertThrows(LogFailedException.class, () -> append(wal, "refused"));
-        assertThrows(LogFailedException.class, wal::sync);
-        assertThrows(LogFailedException.class, () -> wal.identity(LogIdentity.of("x")));
+        assertThrows(WalFailedException.class, () -> append(wal, "refused"));
+        assertThrows(WalFailedException.class, wal::sync);
+        assertThrows(WalFailedException.class, () -> wal.identity(WalIdentity.of("x")));
         assertEquals(1, told.size());
         assertEquals(List.of("before"), records(wal), "reading goes on");
         wal.close();
@@ -198,11 +198,11 @@ class StorageFailureTest {
                     throw new IOException("simulated sync");
                 }
             });
-            assertThrows(LogFailedException.class, wal::sync);
+            assertThrows(WalFailedException.class, wal::sync);
             fresh.heal();
             long syncs = fresh.count(Operation.SYNC);
-            assertThrows(LogFailedException.class, wal::sync);
-            assertThrows(LogFailedException.class, () -> append(wal, "more"));
+            assertThrows(WalFailedException.class, wal::sync);
+            assertThrows(WalFailedException.class, () -> append(wal, "more"));
             assertEquals(1007, wal.durable());
             assertEquals(1015, wal.end());
             assertTrue(wal.failure() != null);
@@ -228,7 +228,7 @@ class StorageFailureTest {
                 throw new IOException("simulated sync");
             }
         });
-        assertThrows(LogFailedException.class, wal::sync);
+        assertThrows(WalFailedException.class, wal::sync);
         fresh.heal();
         if (closed) {
             wal.close();
@@ -264,7 +264,7 @@ class StorageFailureTest {
                 throw new IOException("simulated sync of the footer");
             }
         });
-        assertThrows(LogFailedException.class, wal::sync);
+        assertThrows(WalFailedException.class, wal::sync);
         directory.heal();
         directory.kill();
         open(directory, "boot").close();
@@ -291,7 +291,7 @@ class StorageFailureTest {
         Wal wal = open(directory, "boot");
         append(wal, "a".repeat(60), "b".repeat(60));
         failOn(Operation.SYNC_DIRECTORY, "");
-        LogFailedException failed = assertThrows(LogFailedException.class, wal::sync);
+        WalFailedException failed = assertThrows(WalFailedException.class, wal::sync);
         assertSame(wal.failure(), failed.getCause());
         assertEquals(1000, wal.durable());
     }
@@ -313,13 +313,13 @@ class StorageFailureTest {
     @Test
     void identityThatCannotBeWrittenStaysTheOldOne() throws IOException {
         Wal wal = open(directory, "boot");
-        failOn(Operation.CREATE, LogState.TEMPORARY);
-        assertThrows(IOException.class, () -> wal.identity(LogIdentity.of("next")));
+        failOn(Operation.CREATE, WalState.TEMPORARY);
+        assertThrows(IOException.class, () -> wal.identity(WalIdentity.of("next")));
         assertEquals(Logs.ID, wal.identity().id());
         assertNull(wal.failure());
         directory.heal();
         failOn(Operation.SYNC_DIRECTORY, "");
-        assertThrows(LogFailedException.class, () -> wal.identity(LogIdentity.of("next")));
+        assertThrows(WalFailedException.class, () -> wal.identity(WalIdentity.of("next")));
         assertEquals(Logs.ID, wal.identity().id());
     }
 
@@ -332,7 +332,7 @@ class StorageFailureTest {
         wal.sync();
         wal.floor(1300);
         wal.retention(1, 0);
-        failOn(Operation.CREATE, LogState.TEMPORARY);
+        failOn(Operation.CREATE, WalState.TEMPORARY);
         assertThrows(IOException.class, () -> wal.retain(0));
         directory.heal();
         failOn(Operation.DELETE, ".log");

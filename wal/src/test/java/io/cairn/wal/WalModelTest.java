@@ -205,7 +205,7 @@ class WalModelTest {
                         region.release();
                     }
                 }
-            } catch (LogTruncatedException e) {
+            } catch (WalTruncatedException e) {
                 assertTrue(from < wal.start());
                 readers.remove(reader);
                 return;

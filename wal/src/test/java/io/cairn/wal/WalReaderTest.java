@@ -72,7 +72,7 @@ class WalReaderTest {
                 assertEquals(1061, reader.position());
             }
             assertThrows(IllegalArgumentException.class, () -> wal.reader(1064));
-            assertThrows(LogTruncatedException.class, () -> wal.reader(999));
+            assertThrows(WalTruncatedException.class, () -> wal.reader(999));
         }
     }
 
@@ -113,7 +113,7 @@ class WalReaderTest {
             wal.retention(1, 0);
             wal.retain(0);
             assertEquals("a".repeat(58), read(behind, 58), "the segment it stands in is still there");
-            LogTruncatedException gone = assertThrows(LogTruncatedException.class, () -> read(behind, 1));
+            WalTruncatedException gone = assertThrows(WalTruncatedException.class, () -> read(behind, 1));
             assertEquals(1060, gone.requested());
             assertEquals(1120, gone.start());
         }
@@ -137,7 +137,7 @@ class WalReaderTest {
                 WalReader reader = wal.reader(1000);
                 WalReader sender = wal.reader(1000)) {
             assertEquals("a".repeat(60), read(reader, 60));
-            CorruptLogException damaged = assertThrows(CorruptLogException.class, () -> read(reader, 60));
+            CorruptWalException damaged = assertThrows(CorruptWalException.class, () -> read(reader, 60));
             assertEquals("00000000000000001060.log", damaged.file());
             assertEquals(1120, wal.intactFrom());
 
@@ -145,7 +145,7 @@ class WalReaderTest {
             assertEquals(60, sent(sender.next(60)));
             assertNull(sender.next(60));
             assertEquals(1060, sender.unchecked());
-            assertThrows(CorruptLogException.class, () -> wal.verifySegment(1060));
+            assertThrows(CorruptWalException.class, () -> wal.verifySegment(1060));
             assertNull(sender.next(60));
             try (WalReader behind = wal.reader(wal.intactFrom())) {
                 assertEquals("c".repeat(60) + "d".repeat(10), read(behind, 100));

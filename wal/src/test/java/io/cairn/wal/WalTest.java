@@ -62,7 +62,7 @@ class WalTest {
             assertEquals(3, wal.streamDbAt(112));
             assertEquals(-1, wal.streamDbAt(104));
             assertEquals(2, wal.millisAt(106));
-            assertEquals(LogIdentity.of("new-id"), wal.identity());
+            assertEquals(WalIdentity.of("new-id"), wal.identity());
             assertTrue(wal.recovery().closedCleanly());
         }
     }
@@ -122,8 +122,8 @@ class WalTest {
             pin.close();
             wal.retain(0);
             assertEquals(500, wal.start());
-            assertThrows(LogTruncatedException.class, () -> wal.reader(499));
-            assertThrows(LogTruncatedException.class, () -> wal.pin(499));
+            assertThrows(WalTruncatedException.class, () -> wal.reader(499));
+            assertThrows(WalTruncatedException.class, () -> wal.pin(499));
         }
         try (Wal wal = open()) {
             assertEquals(500, wal.start());

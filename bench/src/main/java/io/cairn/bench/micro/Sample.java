@@ -9,8 +9,8 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +30,7 @@ final class Sample {
                 ? new MemoryRowStore()
                 : RocksRowStore.open(scratch.directory("rows"), RocksOptions.defaults());
         EngineContext context = new EngineContext(Clock.SYSTEM);
-        context.keyspace(new Keyspace(store, wal, AppliedState.empty(LogIdentity.of(ID), 1, 0, -1)));
+        context.keyspace(new Keyspace(store, wal, AppliedState.empty(WalIdentity.of(ID), 1, 0, -1)));
         return new CommandBatch(context, true);
     }
 

@@ -7,7 +7,7 @@ import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.geo.GeoCommands;
 import io.cairn.server.command.streams.StreamCommands;
 import io.cairn.server.command.strings.BitmapCommands;
-import io.cairn.server.execution.StreamExecutor;
+import io.cairn.server.execution.ReplayExecutor;
 import io.cairn.server.stats.Counters;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
@@ -63,7 +63,7 @@ public class WholeCommands {
     private final String value = "x".repeat(Sample.VALUE_BYTES);
     private Scratch scratch;
     private CommandBatch batch;
-    private StreamExecutor executor;
+    private ReplayExecutor executor;
     private long nextId = 1;
 
     /** Supplies the arguments of a command. */
@@ -80,7 +80,7 @@ public class WholeCommands {
         List<Command> commands = new ArrayList<>(StreamCommands.commands());
         commands.addAll(GeoCommands.commands());
         commands.addAll(BitmapCommands.commands());
-        executor = new StreamExecutor(new CommandTable(commands), new Counters(Clock.SYSTEM));
+        executor = new ReplayExecutor(new CommandTable(commands), new Counters(Clock.SYSTEM));
         Random random = new Random(elements);
         for (int from = 0; from < elements; from += COMMANDS) {
             batch(() -> append(STREAM));

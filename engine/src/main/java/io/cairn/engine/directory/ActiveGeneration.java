@@ -6,9 +6,9 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.wal.GroupSync;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
@@ -62,7 +62,7 @@ public final class ActiveGeneration {
         return context.keyspace().wal();
     }
 
-    public LogIdentity identity() {
+    public WalIdentity identity() {
         return context.keyspace().state().identity();
     }
 

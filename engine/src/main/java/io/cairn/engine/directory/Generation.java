@@ -10,13 +10,13 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.wal.CorruptLogException;
-import io.cairn.wal.ExaminedLog;
+import io.cairn.wal.CorruptWalException;
+import io.cairn.wal.ExaminedWal;
 import io.cairn.wal.FsDirectory;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.LocalFiles;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Stopwatch;
 import java.io.Closeable;
 import java.io.IOException;
@@ -99,7 +99,7 @@ public final class Generation implements Closeable {
     }
 
     /** Creates an empty generation whose WAL starts at {@code base}. */
-    public static Generation create(DataDirectory data, EngineOptions options, LogIdentity identity, long base)
+    public static Generation create(DataDirectory data, EngineOptions options, WalIdentity identity, long base)
             throws IOException {
         String name = data.newGeneration();
         RowStore store = openStore(data, options, name);
@@ -301,7 +301,7 @@ public final class Generation implements Closeable {
      * Whether the rows belong to the WAL. The ID comparison is skipped for an image, which can be older than any number
      * of ID changes, and for an empty keyspace, which gets an unrelated ID at every start.
      */
-    public static boolean continues(ExaminedLog wal, AppliedState state, boolean isImage) {
+    public static boolean continues(ExaminedWal wal, AppliedState state, boolean isImage) {
         boolean isSameHistory = isImage
                 || state.offset() == 0
                 || wal.identity().isValid(state.identity().id(), Math.min(state.offset(), wal.end()));
@@ -310,8 +310,8 @@ public final class Generation implements Closeable {
 
     private static void requireFit(
             DataDirectory data, EngineOptions options, String name, Path rows, AppliedState state) throws IOException {
-        ExaminedLog wal = examineLog(data, options, name, state.offset());
-        LogIdentity log = wal.identity();
+        ExaminedWal wal = examineLog(data, options, name, state.offset());
+        WalIdentity log = wal.identity();
         String rowsId = state.identity().id();
         if (!continues(wal, state, rows.equals(data.image(name)))) {
             throw new IOException("WAL " + data.wal(name) + " (id " + log.id() + ", positions " + wal.start() + " to "
@@ -323,12 +323,12 @@ public final class Generation implements Closeable {
     }
 
     /** Validates the WAL read-only. Everything after {@code neededFrom} must be intact. */
-    public static ExaminedLog examineLog(DataDirectory data, EngineOptions options, String name, long neededFrom)
+    public static ExaminedWal examineLog(DataDirectory data, EngineOptions options, String name, long neededFrom)
             throws IOException {
         requirePart(data, data.wal(name));
         try {
-            return ExaminedLog.ofNeeded(FsDirectory.open(data.wal(name)), options.wal(), neededFrom);
-        } catch (CorruptLogException e) {
+            return ExaminedWal.ofNeeded(FsDirectory.open(data.wal(name)), options.wal(), neededFrom);
+        } catch (CorruptWalException e) {
             throw new IOException("in " + data.wal(name) + ": " + e.getMessage(), e);
         }
     }
@@ -389,7 +389,7 @@ public final class Generation implements Closeable {
 
     /** Replaces the existing WAL, which must be closed, with an empty one that starts at {@code base}. */
     private static Wal renewLog(
-            DataDirectory data, EngineOptions options, String name, long base, int baseDb, LogIdentity next)
+            DataDirectory data, EngineOptions options, String name, long base, int baseDb, WalIdentity next)
             throws IOException {
         Path renewed = emptyLog(data, name);
         try (Wal fresh = openWal(renewed, options, base, baseDb, next::id)) {
@@ -416,7 +416,7 @@ public final class Generation implements Closeable {
      * Discards the WAL after the applied offset. Returns a generation with the same rows, the truncated WAL and the
      * given replication IDs. This generation must no longer be used.
      */
-    public Generation cutAtApplied(DataDirectory data, EngineOptions options, LogIdentity next, StepObserver steps)
+    public Generation cutAtApplied(DataDirectory data, EngineOptions options, WalIdentity next, StepObserver steps)
             throws IOException {
         return cutLog(data, options, keyspace.state().offset(), keyspace.state().streamDb(), next, steps);
     }
@@ -432,7 +432,7 @@ public final class Generation implements Closeable {
             EngineOptions options,
             long position,
             int streamDb,
-            LogIdentity next,
+            WalIdentity next,
             StepObserver steps)
             throws IOException {
         Wal wal = keyspace.wal();
@@ -462,7 +462,7 @@ public final class Generation implements Closeable {
             FsDirectory directory = FsDirectory.open(copy);
             try {
                 wal.copyTo(directory, wal.end(), wal.streamDbAt(wal.end()), wal.identity());
-                ExaminedLog.of(directory, options.wal(), wal.floor());
+                ExaminedWal.of(directory, options.wal(), wal.floor());
             } catch (IOException | RuntimeException e) {
                 LocalFiles.deleteRecursively(copy);
                 throw e;
@@ -514,7 +514,7 @@ public final class Generation implements Closeable {
      * @param streamDb the database that the stream has selected at that position, or -1 for none
      */
     @Nullable
-    public Generation earlier(DataDirectory data, EngineOptions options, long position, int streamDb, LogIdentity next)
+    public Generation earlier(DataDirectory data, EngineOptions options, long position, int streamDb, WalIdentity next)
             throws IOException {
         Image kept = image;
         RollbackPoints points = rollbackPoints;
@@ -548,7 +548,7 @@ public final class Generation implements Closeable {
     }
 
     private @Nullable Generation another(
-            DataDirectory data, EngineOptions options, long position, int streamDb, LogIdentity next, Rows rows)
+            DataDirectory data, EngineOptions options, long position, int streamDb, WalIdentity next, Rows rows)
             throws IOException {
         Wal wal = keyspace.wal();
         String made = data.newGeneration();

@@ -1,11 +1,11 @@
 package io.cairn.engine.directory;
 
 import io.cairn.engine.keyspace.state.Keyspace;
-import io.cairn.engine.replay.LogTail;
+import io.cairn.engine.replay.WalTail;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.wal.LocalFiles;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalReader;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public final class LostWrites implements LogTail.Changes, Closeable {
+public final class LostWrites implements WalTail.Changes, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(LostWrites.class);
     private static final int BUFFER_BYTES = 256 << 10;
     private static final long UNVERIFIED_MAX_BYTES = 64 << 20;
@@ -80,7 +80,7 @@ public final class LostWrites implements LogTail.Changes, Closeable {
         if (wal == null) {
             return;
         }
-        LogIdentity own = keyspace.state().identity();
+        WalIdentity own = keyspace.state().identity();
         long applied = keyspace.state().offset();
         long end = wal.end();
         deleteUnfinished(data.cutOffWrites(), own, end);
@@ -111,7 +111,7 @@ public final class LostWrites implements LogTail.Changes, Closeable {
     }
 
     /** Saves the writes that the WAL holds after {@code position} and returns a summary of that tail. */
-    public static LogTail keep(DataDirectory data, Wal wal, long position, LogIdentity identity) throws IOException {
+    public static WalTail keep(DataDirectory data, Wal wal, long position, WalIdentity identity) throws IOException {
         return keep(data, wal, position, identity, "");
     }
 
@@ -124,9 +124,9 @@ public final class LostWrites implements LogTail.Changes, Closeable {
      * @param snapshotId the primary's current replication id, which comes with every snapshot
      */
     public static void keepBeforeFullResync(
-            DataDirectory data, Keyspace keyspace, LogIdentity own, @Nullable LogIdentity primary, String snapshotId) {
+            DataDirectory data, Keyspace keyspace, WalIdentity own, @Nullable WalIdentity primary, String snapshotId) {
         long end = keyspace.end();
-        long common = own.commonEnd(primary == null ? LogIdentity.of(snapshotId) : primary);
+        long common = own.commonEnd(primary == null ? WalIdentity.of(snapshotId) : primary);
         if (common >= end || common < 0 && keyspace.state().allKeys() == 0) {
             return;
         }
@@ -150,7 +150,7 @@ public final class LostWrites implements LogTail.Changes, Closeable {
         }
     }
 
-    private static void warnDiscarded(String detail, LogIdentity own, long end) {
+    private static void warnDiscarded(String detail, WalIdentity own, long end) {
         LOG.warn(
                 "full resync discards local writes that the primary may not have id={} offset={} detail=\"{}\"",
                 own.id(),
@@ -158,12 +158,12 @@ public final class LostWrites implements LogTail.Changes, Closeable {
                 detail);
     }
 
-    private static LogTail keep(DataDirectory data, Wal wal, long position, LogIdentity identity, String prefix)
+    private static WalTail keep(DataDirectory data, Wal wal, long position, WalIdentity identity, String prefix)
             throws IOException {
         long end = wal.end();
         deleteUnfinished(data.cutOffWrites(), identity, end);
         try (LostWrites writes = new LostWrites(data)) {
-            LogTail tail = LogTail.read(wal, position, writes);
+            WalTail tail = WalTail.read(wal, position, writes);
             Path file = writes.publish(prefix, identity.id(), tail.position(), end);
             if (file != null) {
                 LOG.warn(
@@ -185,7 +185,7 @@ public final class LostWrites implements LogTail.Changes, Closeable {
      *
      * @param end the end offset of the WAL
      */
-    public static void deleteUnfinished(Path directory, LogIdentity identity, long end) {
+    public static void deleteUnfinished(Path directory, WalIdentity identity, long end) {
         if (!Files.exists(directory)) {
             return;
         }
@@ -208,12 +208,12 @@ public final class LostWrites implements LogTail.Changes, Closeable {
     }
 
     @Override
-    public void unit(List<LogTail.Change> unit) throws IOException {
+    public void unit(List<WalTail.Change> unit) throws IOException {
         OutputStream to = open();
         if (unit.size() > 1) {
             to.write(RequestEncoder.encode("MULTI"));
         }
-        for (LogTail.Change change : unit) {
+        for (WalTail.Change change : unit) {
             int db = Math.max(change.db(), 0);
             if (db != selected) {
                 to.write(RequestEncoder.encode("SELECT", Integer.toString(db)));

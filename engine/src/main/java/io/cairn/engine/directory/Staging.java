@@ -14,8 +14,8 @@ import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.wal.LocalFiles;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -159,7 +159,7 @@ public final class Staging implements Closeable {
     /** Starts loading keys into an empty row store, under the given replication ID. */
     public void beginKeys(String id, long offset) throws IOException {
         LocalFiles.deleteRecursively(rowsDirectory());
-        state = AppliedState.empty(LogIdentity.of(id), options.databases(), options.slots(), offset, -1);
+        state = AppliedState.empty(WalIdentity.of(id), options.databases(), options.slots(), offset, -1);
         if (options.memory()) {
             store = new MemoryRowStore();
         } else {
@@ -391,7 +391,7 @@ public final class Staging implements Closeable {
         RowStore loaded = store;
         RowStore opened = loaded == null ? Generation.openStore(data, options, name) : loaded;
         store = opened;
-        LogIdentity identity = state().identity();
+        WalIdentity identity = state().identity();
         AppliedState stored = readState(opened);
         stored.restored(identity);
         Generation generation = Generation.running(data, name, new Keyspace(opened, wal, stored), wal, image);

@@ -11,9 +11,9 @@ import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.rocks.FileChecksums;
 import io.cairn.engine.rows.rocks.InspectedStore;
-import io.cairn.wal.CorruptLogException;
+import io.cairn.wal.CorruptWalException;
 import io.cairn.wal.Directory;
-import io.cairn.wal.ExaminedLog;
+import io.cairn.wal.ExaminedWal;
 import io.cairn.wal.FsDirectory;
 import io.cairn.wal.WalCursor;
 import io.cairn.wal.WalOptions;
@@ -107,7 +107,7 @@ public final class DirectoryCheck {
             report.keys = state.allKeys();
             report.appliedOffset = state.offset();
         }
-        ExaminedLog log = checkWal(wal, state == null ? -1 : state.offset());
+        ExaminedWal log = checkWal(wal, state == null ? -1 : state.offset());
         if (log != null && state != null) {
             checkContinuity(wal, log, state, isImage);
         } else if (log != null && !hasRows && log.version() == 1) {
@@ -216,7 +216,7 @@ public final class DirectoryCheck {
      *
      * @param applied the offset from which recovery needs the WAL, or -1 if that is unknown
      */
-    private @Nullable ExaminedLog checkWal(Path path, long applied) throws IOException {
+    private @Nullable ExaminedWal checkWal(Path path, long applied) throws IOException {
         if (!Files.isDirectory(path)) {
             report.add(Finding.Kind.CORRUPT_FILE, name(path), "the WAL is missing");
             return null;
@@ -224,11 +224,11 @@ public final class DirectoryCheck {
         Directory directory = FsDirectory.existing(path);
         WalOptions options = WalOptions.defaults();
         List<Long> bases = List.of();
-        ExaminedLog log;
+        ExaminedWal log;
         try {
             bases = WalCursor.Extent.of(directory).segments();
-            log = ExaminedLog.of(directory, options, applied < 0 ? Long.MAX_VALUE - 1 : applied);
-        } catch (CorruptLogException e) {
+            log = ExaminedWal.of(directory, options, applied < 0 ? Long.MAX_VALUE - 1 : applied);
+        } catch (CorruptWalException e) {
             corruptWal(path, e, bases, applied);
             report.note("The WAL was not checked any further.");
             return null;
@@ -245,7 +245,7 @@ public final class DirectoryCheck {
                     while (records.end() < end && records.next() && records.verify()) {
                         // The cursor throws at a corrupt record.
                     }
-                } catch (CorruptLogException e) {
+                } catch (CorruptWalException e) {
                     corruptWal(path, e, bases, applied);
                 }
             }
@@ -253,7 +253,7 @@ public final class DirectoryCheck {
         return log;
     }
 
-    private void corruptWal(Path path, CorruptLogException e, List<Long> bases, long applied) {
+    private void corruptWal(Path path, CorruptWalException e, List<Long> bases, long applied) {
         boolean isOld = e.position() >= 0 && bases.stream().anyMatch(base -> base > e.position() && base <= applied);
         report.add(
                 isOld ? Finding.Kind.CORRUPT_OLD_WAL : Finding.Kind.CORRUPT_FILE,
@@ -261,7 +261,7 @@ public final class DirectoryCheck {
                 e.reason());
     }
 
-    private void checkContinuity(Path path, ExaminedLog log, AppliedState state, boolean isImage) {
+    private void checkContinuity(Path path, ExaminedWal log, AppliedState state, boolean isImage) {
         if (!Generation.continues(log, state, isImage)) {
             report.add(
                     Finding.Kind.CORRUPT_FILE,

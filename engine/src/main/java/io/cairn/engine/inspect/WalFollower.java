@@ -3,10 +3,10 @@ package io.cairn.engine.inspect;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.wal.Directory;
 import io.cairn.wal.FsDirectory;
-import io.cairn.wal.LogIdentity;
-import io.cairn.wal.LogTruncatedException;
 import io.cairn.wal.WalCursor;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalOptions;
+import io.cairn.wal.WalTruncatedException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,7 +62,7 @@ public final class WalFollower implements Closeable {
     private final Range range;
     private final Consumer<String> notices;
     private OpenWal wal;
-    private LogIdentity identity; // as of the last look at the open WAL
+    private WalIdentity identity; // as of the last look at the open WAL
     private long from;
     private long readTo; // the end of the last record that was read or skipped
     private boolean isInRecord;
@@ -109,7 +109,7 @@ public final class WalFollower implements Closeable {
                 notices.accept(
                         "the WAL does not reach back that far; it starts at " + Instant.ofEpochMilli(records.millis()));
             }
-        } catch (LogTruncatedException e) {
+        } catch (WalTruncatedException e) {
             // Reading reports what retention has just deleted.
         }
     }
@@ -196,7 +196,7 @@ public final class WalFollower implements Closeable {
                 if (isFinished || !switchWal()) {
                     return false;
                 }
-            } catch (LogTruncatedException e) {
+            } catch (WalTruncatedException e) {
                 if (!switchWal()) {
                     notices.accept("retention deleted offsets " + e.requested() + " to " + e.start()
                             + " before they were read");

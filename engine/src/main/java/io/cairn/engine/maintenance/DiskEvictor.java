@@ -374,7 +374,7 @@ public final class DiskEvictor {
                     freed.changeKey(victim.namespace(), victim.key(), null, row);
                     continues = freed.storedBytes(CompressionRatios.NONE) < excess
                             && !MetaRow.inRows(row)
-                            && !deleting.wants().isFull();
+                            && !deleting.needs().isFull();
                 }
             }
             deleting.commit();

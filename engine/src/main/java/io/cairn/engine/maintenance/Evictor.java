@@ -181,7 +181,7 @@ public final class Evictor {
                 wanted > 0
                         && keys < KEYS_MAX
                         && misses < MISSES_MAX
-                        && !batch.wants().isFull(); ) {
+                        && !batch.needs().isFull(); ) {
             List<Candidate> candidates = candidates(batch, now, usage);
             long freed = 0;
             for (int i = 0; i < candidates.size() && wanted > freed; i++) {

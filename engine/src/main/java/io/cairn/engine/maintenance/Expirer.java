@@ -288,7 +288,7 @@ final class Expirer {
     /** Deletes up to {@code max} queued keys. Outdated index entries are added to {@code stale} if it is not null. */
     private void deleteKeys(CommandBatch deleting, int max, @Nullable List<ExpiredKey> stale) {
         AppliedState state = context.keyspace().state();
-        for (int i = 0; i < max && !deleting.wants().isFull(); i++) {
+        for (int i = 0; i < max && !deleting.needs().isFull(); i++) {
             ExpiredKey entry = keys.poll();
             if (entry == null) {
                 return;
@@ -332,7 +332,7 @@ final class Expirer {
         long startNanos = Stopwatch.nanos();
         AppliedState state = context.keyspace().state();
         for (int i = 0; i < KEYS_PER_TURN && fieldsLeft > 0 && !hashes.isEmpty(); i++) {
-            if (i > 0 && batch.wants().isFull()) {
+            if (i > 0 && batch.needs().isFull()) {
                 break;
             }
             ExpiredKey entry = hashes.remove();
@@ -351,7 +351,7 @@ final class Expirer {
         }
         if (fieldsLeft <= 0) {
             adapt(Stopwatch.nanos() - startNanos);
-        } else if (!batch.wants().isFull()) {
+        } else if (!batch.needs().isFull()) {
             version = NO_VERSION;
         }
     }
@@ -397,7 +397,7 @@ final class Expirer {
         List<byte[]> effect = new ArrayList<>(List.of(HDEL, key.key()));
         effect.addAll(removed);
         byte[][] command = effect.toArray(new byte[0][]);
-        batch.wants().countBrought(command);
+        batch.needs().countBrought(command);
         batch.effect(key.db(), command);
         fieldsLeft -= removed.size();
         notifyExpired(key, removed.size());

@@ -87,7 +87,7 @@ public final class Janitor {
         dropped = new DroppedRows(context);
         collector = new Collector(context, dropped);
         diskEvictor = new DiskEvictor(context, evictor, dropped, data, options.memoryPool());
-        LogRetentionTask retention = new LogRetentionTask(active, context, options, space);
+        WalRetentionTask retention = new WalRetentionTask(active, context, options, space);
         deletions = new Task("janitor", () -> IDLE_MILLIS, context, this::deleteKeys);
         others = List.of(
                 new Task("wal-retention", () -> IDLE_MILLIS, context, () -> retain(retention)),
@@ -238,7 +238,7 @@ public final class Janitor {
         return false;
     }
 
-    private boolean retain(LogRetentionTask retention) throws IOException {
+    private boolean retain(WalRetentionTask retention) throws IOException {
         replaced.expire();
         retention.runOnce();
         context.keyspace().store().usableBytes(active.usableBytes());

@@ -9,7 +9,7 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.RowStore;
-import io.cairn.wal.CorruptLogException;
+import io.cairn.wal.CorruptWalException;
 import io.cairn.wal.Directory;
 import io.cairn.wal.FsDirectory;
 import io.cairn.wal.LocalFiles;
@@ -128,7 +128,7 @@ final class ScrubbedFiles {
             long bytes = isSegment(name) ? verifySegment(name) : verifyStored(name);
             corruption(name).forget(List.of(name));
             return bytes;
-        } catch (CorruptLogException e) {
+        } catch (CorruptWalException e) {
             problem = e.reason() + " in " + e.file();
         } catch (NoSuchFileException e) {
             problem = "the file is missing";

@@ -13,8 +13,8 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.wal.ExaminedLog;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.ExaminedWal;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Stopwatch;
 import java.io.Closeable;
 import java.io.IOException;
@@ -84,7 +84,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         this.isResumed = stored != null;
         this.discardOnClose = !this.isResumed;
         this.state = stored == null
-                ? AppliedState.empty(LogIdentity.of(options.newId().get()), options.databases(), options.slots(), 0, -1)
+                ? AppliedState.empty(WalIdentity.of(options.newId().get()), options.databases(), options.slots(), 0, -1)
                 : stored;
         context = new EngineContext(options.clock());
         context.limits(options.limits());
@@ -146,7 +146,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         if (current.replica() || !Files.exists(data.wal(name))) {
             return current.replica() || Files.exists(data.store(name));
         }
-        ExaminedLog log = Generation.examineLog(data, options, name, Long.MAX_VALUE);
+        ExaminedWal log = Generation.examineLog(data, options, name, Long.MAX_VALUE);
         return log.end() > 0 || !log.identity().formers().isEmpty();
     }
 

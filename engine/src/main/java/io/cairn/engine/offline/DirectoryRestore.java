@@ -15,7 +15,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.StoredValues;
 import io.cairn.wal.LocalFiles;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -275,7 +275,7 @@ public final class DirectoryRestore implements Closeable {
         collect();
         Keyspace keyspace = context.keyspace();
         AppliedState state = keyspace.state();
-        LogIdentity own = LogIdentity.of(options.newId().get());
+        WalIdentity own = WalIdentity.of(options.newId().get());
         keyspace.setPosition(Math.max(1, state.offset()), -1); // offset 0 always denotes the empty keyspace
         keyspace.identity(own);
         keyspace.flush();

@@ -14,9 +14,9 @@ import io.cairn.engine.replay.Replay;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.wal.ExaminedLog;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.ExaminedWal;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -177,7 +177,7 @@ public final class DirectoryOpener {
             Generation.takeRowsIntoMemory(data, options, name);
             return true;
         }
-        ExaminedLog log = Generation.examineLog(data, options, name, 0);
+        ExaminedWal log = Generation.examineLog(data, options, name, 0);
         boolean logHasAll = log.start() == 0 && log.version() == 1 && !current.replica();
         MemoryRowStore store = new MemoryRowStore();
         Loader loader = loader(store, log);
@@ -202,14 +202,14 @@ public final class DirectoryOpener {
         return true;
     }
 
-    private Loader loader(MemoryRowStore store, ExaminedLog log) {
+    private Loader loader(MemoryRowStore store, ExaminedWal log) {
         return new Loader(
                 store,
                 AppliedState.empty(log.identity(), options.databases(), options.slots(), 0, -1),
                 context.limits());
     }
 
-    private SnapshotSource.@Nullable Position load(Loader loader, ExaminedLog log, boolean logHasAll)
+    private SnapshotSource.@Nullable Position load(Loader loader, ExaminedWal log, boolean logHasAll)
             throws IOException {
         try {
             return seed.load(loader);
@@ -223,7 +223,7 @@ public final class DirectoryOpener {
     }
 
     /** Returns the database that the stream has selected at a dump's offset. Dumps of some versions omit it. */
-    private int streamDb(String name, ExaminedLog log, SnapshotSource.Position position) throws IOException {
+    private int streamDb(String name, ExaminedWal log, SnapshotSource.Position position) throws IOException {
         if (position.streamDb() >= 0 || position.offset() > log.end()) {
             return position.streamDb();
         }
@@ -236,7 +236,7 @@ public final class DirectoryOpener {
     /**
      * A dump may be ahead of a WAL that lost its tail in a power failure. The WAL then restarts at the dump's offset.
      */
-    private static boolean fits(ExaminedLog log, SnapshotSource.Position position) {
+    private static boolean fits(ExaminedWal log, SnapshotSource.Position position) {
         return log.identity().isValid(position.id(), position.offset()) && position.offset() >= log.start();
     }
 
@@ -252,7 +252,7 @@ public final class DirectoryOpener {
         data.announceFirst();
         data.deleteLeftovers(null);
         Generation generation =
-                Generation.create(data, options, LogIdentity.of(options.newId().get()), 0);
+                Generation.create(data, options, WalIdentity.of(options.newId().get()), 0);
         data.current(generation.name(), DataDirectory.Stage.PRIMARY);
         return generation;
     }

@@ -7,7 +7,7 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
-import io.cairn.wal.CorruptLogException;
+import io.cairn.wal.CorruptWalException;
 import io.cairn.wal.PeriodicTask;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -81,7 +81,7 @@ public final class Applier {
     private final EngineContext context;
     private final CommandBatch batch;
     private final CommandExecutor executor;
-    private final StreamApplier.Control control = new Control();
+    private final CommandApplier.Control control = new Control();
     private final Object progress = new Object();
 
     private volatile Listener listener = Listener.NONE;
@@ -182,7 +182,7 @@ public final class Applier {
             signalProgress();
             listener.applied();
             return more;
-        } catch (StreamEndedException e) {
+        } catch (ReplayStoppedException e) {
             closeReplay();
             return true; // the role or keyspace changed; check again
         } catch (UnitFailedException e) {
@@ -222,7 +222,7 @@ public final class Applier {
      */
     private static boolean isDiskError(Throwable e) {
         return e instanceof StorageException && e.getCause() != null && !(e instanceof CorruptStoreException)
-                || e instanceof IOException && !(e instanceof CorruptLogException);
+                || e instanceof IOException && !(e instanceof CorruptWalException);
     }
 
     private void logDiskError(String reason) {
@@ -260,7 +260,7 @@ public final class Applier {
         }
     }
 
-    private final class Control implements StreamApplier.Control {
+    private final class Control implements CommandApplier.Control {
         @Override
         public void acknowledgementWanted(long offset, boolean isSynced) {
             listener.acknowledgementWanted(offset, isSynced);

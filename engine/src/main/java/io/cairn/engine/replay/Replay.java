@@ -32,21 +32,21 @@ public final class Replay implements Closeable {
 
     private final Keyspace keyspace;
     private final RecordClock clock;
-    private final LogCommands commands;
-    private final StreamApplier applier;
+    private final WalCommands commands;
+    private final CommandApplier applier;
 
     /**
      * @param batch executes the commands; must belong to the context that holds {@code keyspace}
      */
-    public Replay(Keyspace keyspace, CommandBatch batch, CommandExecutor executor, StreamApplier.Control control)
+    public Replay(Keyspace keyspace, CommandBatch batch, CommandExecutor executor, CommandApplier.Control control)
             throws IOException {
         this.keyspace = keyspace;
         long from = keyspace.state().offset();
-        this.applier = new StreamApplier(
+        this.applier = new CommandApplier(
                 batch, executor, control, from, keyspace.state().streamDb());
         Wal wal = Objects.requireNonNull(keyspace.wal(), "WAL is required");
         this.clock = wal.clock();
-        this.commands = LogCommands.of(wal.reader(from));
+        this.commands = WalCommands.of(wal.reader(from));
         applier.prefetchFrom(commands::upcoming);
     }
 
@@ -71,7 +71,7 @@ public final class Replay implements Closeable {
     /**
      * Applies and commits about {@code maxBytes} of complete atomic units, and returns whether the WAL has more.
      *
-     * @throws io.cairn.engine.replay.StreamEndedException if the stream is no longer current
+     * @throws io.cairn.engine.replay.ReplayStoppedException if the stream is no longer current
      * @throws io.cairn.engine.replay.UnitFailedException if a unit cannot be executed; all earlier units are applied
      * @throws ProtocolException if the WAL contains something that is not a command
      */

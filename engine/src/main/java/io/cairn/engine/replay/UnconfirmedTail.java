@@ -76,7 +76,7 @@ public final class UnconfirmedTail implements CommittedOffset.Tail {
     private long read(Keyspace keyspace, Wal wal, long from, Queue<Write> writes) throws IOException {
         long committed = 0;
         int db = Math.max(0, wal.streamDbAt(from));
-        try (LogCommands commands = LogCommands.of(wal.reader(from))) {
+        try (WalCommands commands = WalCommands.of(wal.reader(from))) {
             for (byte[][] args = commands.next(); args != null; args = commands.next()) {
                 switch (ControlCommand.of(args)) {
                     case SELECT -> db = ControlCommand.database(args);

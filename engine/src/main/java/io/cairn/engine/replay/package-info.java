@@ -1,6 +1,6 @@
 /**
- * Reads commands from logs ({@link io.cairn.engine.replay.LogCommands}) and applies them to the keyspace in atomic
- * units ({@link io.cairn.engine.replay.StreamApplier}). Recovery and replicas use the same code.
+ * Reads commands from logs ({@link io.cairn.engine.replay.WalCommands}) and applies them to the keyspace in atomic
+ * units ({@link io.cairn.engine.replay.CommandApplier}). Recovery and replicas use the same code.
  */
 @NullMarked
 package io.cairn.engine.replay;

@@ -232,7 +232,7 @@ public interface RowStore extends RowView, RowSink {
     }
 
     /** The heap temporarily used by large rows that are waiting to be flushed. */
-    default long passingBytes() {
+    default long unflushedLargeRowBytes() {
         return 0;
     }
 

@@ -11,19 +11,19 @@ import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.offline.DirectoryLoad;
+import io.cairn.engine.replay.CommandApplier;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.engine.replay.StreamApplier;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.rocks.SalvagedStore;
-import io.cairn.wal.CorruptLogException;
+import io.cairn.wal.CorruptWalException;
 import io.cairn.wal.Directory;
 import io.cairn.wal.FsDirectory;
-import io.cairn.wal.LogTooNewException;
 import io.cairn.wal.WalCursor;
 import io.cairn.wal.WalOptions;
+import io.cairn.wal.WalTooNewException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -168,13 +168,13 @@ public final class Salvage implements InitialData {
 
     @Override
     public void run(CommandBatch batch, Runnable collect) throws IOException {
-        StreamApplier applier = new StreamApplier(batch, executor, (at, isSynced) -> {}, 0, state.streamDb());
+        CommandApplier applier = new CommandApplier(batch, executor, (at, isSynced) -> {}, 0, state.streamDb());
         String stop = "";
         try {
             replay(applier, collect);
-        } catch (CorruptLogException e) {
+        } catch (CorruptWalException e) {
             stop = e.reason() + " in " + e.file();
-        } catch (LogTooNewException e) {
+        } catch (WalTooNewException e) {
             stop = "a file of the WAL has an unknown version"; // the rows are from a known one
         } catch (UnitFailedException e) {
             // The lost keys may already reflect a part of the transaction that was rolled back.
@@ -189,16 +189,16 @@ public final class Salvage implements InitialData {
         }
     }
 
-    private void replay(StreamApplier applier, Runnable collect) throws IOException {
+    private void replay(CommandApplier applier, Runnable collect) throws IOException {
         if (!Files.isDirectory(wal)) {
-            throw new CorruptLogException(wal.toString(), -1, "the WAL is missing");
+            throw new CorruptWalException(wal.toString(), -1, "the WAL is missing");
         }
         Directory directory = FsDirectory.existing(wal);
         long base = WalCursor.Extent.bases(directory).stream()
                 .filter(each -> each <= state.offset())
                 .max(Long::compare)
                 .orElseThrow(() ->
-                        new CorruptLogException(wal.toString(), -1, "the first segment that is needed is missing"));
+                        new CorruptWalException(wal.toString(), -1, "the first segment that is needed is missing"));
         ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
         long position = state.offset();
         long collected = position;

@@ -30,7 +30,7 @@ public final class Keys {
             return row.clone();
         }
         if (MetaRow.type(row) == ValueType.STRING) {
-            batch.wants().requireHeap(Strings.length(row));
+            batch.needs().requireHeap(Strings.length(row));
         }
         long from = MetaRow.version(row);
         try (NewRows rows = new NewRows(batch, countRows(batch, from))) {
@@ -63,7 +63,7 @@ public final class Keys {
             // reaches them.
             long copies = 0;
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                batch.wants().expectRows(++copies);
+                batch.needs().expectRows(++copies);
                 byte[] copied = cursor.key().clone();
                 ByteBuffer.wrap(copied).putLong(0, to);
                 // A batch edits the index nodes that it has put in place, so two sets must not share an array.

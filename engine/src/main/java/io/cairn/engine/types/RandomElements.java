@@ -104,7 +104,7 @@ public final class RandomElements {
 
     /** Draws {@code count} elements with replacement. */
     public List<Element> repeated(int count) {
-        batch.wants().requireHeapForChunks(count);
+        batch.needs().requireHeapForChunks(count);
         List<Element> drawn = new ArrayList<>(count);
         if (isWorthReadingAll(count)) {
             List<Element> all = all();
@@ -123,7 +123,7 @@ public final class RandomElements {
 
     /** Draws {@code count} distinct elements, or returns all if there are no more than that. */
     public List<Element> distinct(long count) {
-        batch.wants().requireHeapForChunks(Math.min(count, size));
+        batch.needs().requireHeapForChunks(Math.min(count, size));
         if (count >= size) {
             return all();
         }

@@ -14,7 +14,7 @@ import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.recovery.SnapshotSource;
-import io.cairn.engine.replay.ReplicaLogWriter;
+import io.cairn.engine.replay.ReplicaWalWriter;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.memory.MemoryRowStore;
@@ -22,7 +22,7 @@ import io.cairn.engine.types.FormatPage;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.LocalFiles;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
@@ -141,7 +141,7 @@ class ImageTest {
             engine.beginHistory();
             assertNotEquals(id, engine.identity().id());
             assertEquals(
-                    List.of(new LogIdentity.Former(id, offset)),
+                    List.of(new WalIdentity.Former(id, offset)),
                     engine.identity().formers());
             write(engine, "more", "2");
         }
@@ -155,7 +155,7 @@ class ImageTest {
         try (Engine engine = open()) {
             fill(engine);
             engine.follow();
-            ReplicaLogWriter intake = engine.intake(engine::isReplica);
+            ReplicaWalWriter intake = engine.intake(engine::isReplica);
             String units = "*3\r\n$3\r\nSET\r\n$8\r\nprecious\r\n$1\r\n1\r\n*1\r\n$7\r\nSTRANGE\r\n";
             intake.append(ByteBuffer.wrap(units.getBytes(US_ASCII)), 0);
             while (engine.applier().runOnce(10)) {
@@ -221,7 +221,7 @@ class ImageTest {
     /** Earlier versions had the rows in the dump file alone. */
     @Test
     void walWithoutImageIsReplayedOnADumpOfTheSameHistory() throws IOException {
-        LogIdentity identity;
+        WalIdentity identity;
         long offset;
         try (Engine engine = open()) {
             fill(engine);

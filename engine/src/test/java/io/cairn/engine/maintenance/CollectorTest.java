@@ -16,7 +16,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ class CollectorTest {
             AtomicReference<StepObserver> observer = new AtomicReference<>(StepObserver.NONE);
             EngineContext context =
                     new EngineContext(Clock.SYSTEM, step -> observer.get().at(step));
-            context.keyspace(new Keyspace(store, null, AppliedState.empty(LogIdentity.of("1".repeat(40)), 1, 0, -1)));
+            context.keyspace(new Keyspace(store, null, AppliedState.empty(WalIdentity.of("1".repeat(40)), 1, 0, -1)));
             FutureTask<Boolean> collection = new FutureTask<>(new Collector(context)::runOnce);
             Thread collector = new Thread(collection, "garbage");
             CommandBatch batch = new CommandBatch(context, true);

@@ -28,7 +28,7 @@ import io.cairn.engine.types.zset.ScoredCursor;
 import io.cairn.engine.types.zset.SortedSets;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -70,7 +70,7 @@ class NewRowsTest {
             store = RocksRowStore.open(directory, RocksOptions.small());
             AppliedState state = Keyspace.readState(store, DATABASES);
             if (state == null) {
-                state = AppliedState.empty(LogIdentity.of("f".repeat(40)), DATABASES, 0, -1);
+                state = AppliedState.empty(WalIdentity.of("f".repeat(40)), DATABASES, 0, -1);
                 RowBatch first = store.newBatch();
                 state.writeTo(first, 0);
                 store.write(first);
@@ -202,7 +202,7 @@ class NewRowsTest {
     @Test
     void marksOrphanedRowsAsGarbageInMemoryToo() {
         MemoryRowStore store = new MemoryRowStore();
-        AppliedState state = AppliedState.empty(LogIdentity.of("f".repeat(40)), DATABASES, 0, -1);
+        AppliedState state = AppliedState.empty(WalIdentity.of("f".repeat(40)), DATABASES, 0, -1);
         RowBatch rows = store.newBatch();
         state.writeTo(rows, 2);
         for (long version : new long[] {2, 3, 5}) {

@@ -23,7 +23,7 @@ import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.testing.LiveDirectory;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -79,7 +79,7 @@ class ApplierTest {
         return engine;
     }
 
-    private ReplicaLogWriter intake(Engine engine) {
+    private ReplicaWalWriter intake(Engine engine) {
         return engine.intake(() -> linked && engine.isReplica());
     }
 
@@ -166,7 +166,7 @@ class ApplierTest {
         Path copy = directory.resolve("copy");
         long end;
         try (Engine engine = replica(memory)) {
-            ReplicaLogWriter intake = intake(engine);
+            ReplicaWalWriter intake = intake(engine);
             for (int i = 0; i < 30; i++) {
                 intake.append(bytes(SET_A + command("SET", "k" + i, "v")), 0);
                 if (i == 10) {
@@ -262,8 +262,8 @@ class ApplierTest {
             intake(engine).append(bytes(SET_A), 0);
             long end = engine.offset();
             String before = engine.identity().id();
-            assertTrue(engine.adopt(LogIdentity.of("f".repeat(40)), () -> true));
-            assertEquals(LogIdentity.of(before).continuedAs("f".repeat(40), end), engine.identity());
+            assertTrue(engine.adopt(WalIdentity.of("f".repeat(40)), () -> true));
+            assertEquals(WalIdentity.of(before).continuedAs("f".repeat(40), end), engine.identity());
             intake(engine).append(bytes(command("SET", "b", "2")), 0);
             applyAll(engine);
             assertEquals("1", value(engine, 0, "a"));
@@ -309,11 +309,11 @@ class ApplierTest {
     @Test
     void onlyTheCurrentLinkMayAppend() throws IOException {
         try (Engine engine = replica(false)) {
-            ReplicaLogWriter intake = intake(engine);
+            ReplicaWalWriter intake = intake(engine);
             intake.part(bytes("*3\r\n"), 100);
             linked = false;
-            assertThrows(StreamEndedException.class, () -> intake.append(bytes(SET_A), 0));
-            assertThrows(StreamEndedException.class, () -> intake.complete(0));
+            assertThrows(ReplayStoppedException.class, () -> intake.append(bytes(SET_A), 0));
+            assertThrows(ReplayStoppedException.class, () -> intake.complete(0));
             assertThrows(StorageException.class, () -> write(engine, "SET", "own", "1"));
             assertEquals(0, engine.offset());
             engine.promote();
@@ -328,7 +328,7 @@ class ApplierTest {
     @Test
     void receivesALargeUnitInParts() throws IOException {
         try (Engine engine = replica(false)) {
-            ReplicaLogWriter intake = intake(engine);
+            ReplicaWalWriter intake = intake(engine);
             String value = "x".repeat(3_000_000);
             String unit = command("SET", "large", value);
             for (int at = 0; at < unit.length(); at += 100_000) {
@@ -350,7 +350,7 @@ class ApplierTest {
     @Test
     void partialUnitMustBeResentAfterTheWalIsReopened() throws IOException {
         try (Engine engine = replica(false)) {
-            ReplicaLogWriter intake = intake(engine);
+            ReplicaWalWriter intake = intake(engine);
             intake.append(bytes(SET_A), 0);
             String unit = command("SET", "large", "x".repeat(1000));
             intake.part(bytes(unit.substring(0, 500)), 500);
@@ -553,7 +553,7 @@ class ApplierTest {
     void threadFollowsTheLog() throws IOException {
         try (Engine engine = replica(false)) {
             engine.start();
-            ReplicaLogWriter intake = intake(engine);
+            ReplicaWalWriter intake = intake(engine);
             for (int i = 0; i < 1_000; i++) {
                 intake.append(bytes(command("SET", "k" + i, "v")), 0);
             }

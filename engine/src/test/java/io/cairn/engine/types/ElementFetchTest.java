@@ -23,7 +23,7 @@ import io.cairn.engine.types.hash.Hashes;
 import io.cairn.engine.types.set.SetEdit;
 import io.cairn.engine.types.set.Sets;
 import io.cairn.engine.types.zset.SortedSetEdit;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -180,7 +180,7 @@ class ElementFetchTest {
                     }
                 });
         EngineContext context = new EngineContext(Clock.SYSTEM);
-        context.keyspace(new Keyspace(watched, null, AppliedState.empty(LogIdentity.of("f".repeat(40)), 16, 0, -1)));
+        context.keyspace(new Keyspace(watched, null, AppliedState.empty(WalIdentity.of("f".repeat(40)), 16, 0, -1)));
         assertEquals(null, watched.get(Family.ROWS, new byte[12], ReadOptions.DISK));
         return context;
     }

@@ -12,7 +12,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.element.LongMemberKey;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -61,7 +61,7 @@ public final class Workbench implements AutoCloseable {
     public static Keyspace keyspace(RowStore store) {
         AppliedState state = Keyspace.readState(store, DATABASES);
         if (state == null) {
-            state = AppliedState.empty(LogIdentity.of("f".repeat(40)), DATABASES, 0, -1);
+            state = AppliedState.empty(WalIdentity.of("f".repeat(40)), DATABASES, 0, -1);
             RowBatch first = store.newBatch();
             state.writeTo(first, 0);
             store.write(first);

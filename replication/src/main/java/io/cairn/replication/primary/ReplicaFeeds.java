@@ -11,11 +11,11 @@ import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.wal.GroupSync;
-import io.cairn.wal.LogIdentity;
-import io.cairn.wal.LogTruncatedException;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Subscription;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
+import io.cairn.wal.WalTruncatedException;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -157,7 +157,7 @@ public final class ReplicaFeeds {
         }
         watch(wal);
         ReplicaFeed feed = new ReplicaFeed(this, peer, hello, wal, clock.monotonicMillis());
-        LogIdentity identity = engine.identity();
+        WalIdentity identity = engine.identity();
         List<String> ids = new ArrayList<>(List.of(id == null ? "?" : id));
         if (!ids.contains("?")) {
             ids.addAll(hello.ids());
@@ -291,7 +291,7 @@ public final class ReplicaFeeds {
         }
     }
 
-    private void count(Resync resync, ReplicaFeed feed, List<String> ids, long offset, LogIdentity identity, Wal wal) {
+    private void count(Resync resync, ReplicaFeed feed, List<String> ids, long offset, WalIdentity identity, Wal wal) {
         count(resync.reason());
         String id = ids.get(0);
         LOG.info(
@@ -317,7 +317,7 @@ public final class ReplicaFeeds {
         }
     }
 
-    private static String continueReply(ReplicaHello hello, LogIdentity identity, long position) {
+    private static String continueReply(ReplicaHello hello, WalIdentity identity, long position) {
         if (!hello.psync2()) {
             return "+CONTINUE\r\n";
         }
@@ -330,7 +330,7 @@ public final class ReplicaFeeds {
         return ids(engine.identity(), wal == null ? engine.offset() : wal.start());
     }
 
-    private static String ids(LogIdentity identity, long from) {
+    private static String ids(WalIdentity identity, long from) {
         StringBuilder text = new StringBuilder(identity.id());
         identity.reachingTo(from).formers().stream()
                 .limit(Capabilities.MAX_IDS)
@@ -340,13 +340,13 @@ public final class ReplicaFeeds {
     }
 
     /** Starts a partial resync. Returns false if retention has just deleted the position. */
-    private boolean startPartialResync(ReplicaFeed feed, Resync resync, LogIdentity identity, Wal wal) {
+    private boolean startPartialResync(ReplicaFeed feed, Resync resync, WalIdentity identity, Wal wal) {
         try {
             Pin pin = wal.pin(resync.position());
             feed.continueFrom(
                     resync.position(), identity.id(), pin, continueReply(feed.hello(), identity, resync.position()));
             return true;
-        } catch (LogTruncatedException e) {
+        } catch (WalTruncatedException e) {
             return false;
         } catch (IOException e) {
             feed.drop("cannot read the WAL: " + e.getMessage());
@@ -514,7 +514,7 @@ public final class ReplicaFeeds {
                 replicas++;
             }
         }
-        return new AckWaiters.Reached(engine.keyspace().safe() >= wanted.offset(), replicas);
+        return new AckWaiters.Reached(engine.keyspace().recoverableOffset() >= wanted.offset(), replicas);
     }
 
     /** A copy on a backup follower does not survive a failover, so it does not make a write safe. */

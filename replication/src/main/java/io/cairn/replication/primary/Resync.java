@@ -1,6 +1,6 @@
 package io.cairn.replication.primary;
 
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import java.util.List;
 import java.util.Locale;
 
@@ -65,7 +65,7 @@ public record Resync(boolean partial, long position, Reason reason) {
      * @param start oldest position in the WAL
      * @param end position after the last byte of the WAL
      */
-    public static Resync decide(List<String> ids, long offset, LogIdentity identity, long start, long end) {
+    public static Resync decide(List<String> ids, long offset, WalIdentity identity, long start, long end) {
         Resync best = full(ids.contains("?") ? Reason.REQUESTED : Reason.UNKNOWN_ID);
         for (String id : ids) {
             Resync next = decide(id, offset - 1, identity, start, end);
@@ -79,7 +79,7 @@ public record Resync(boolean partial, long position, Reason reason) {
         return best;
     }
 
-    private static Resync decide(String id, long position, LogIdentity identity, long start, long end) {
+    private static Resync decide(String id, long position, WalIdentity identity, long start, long end) {
         long idEnd = identity.endOf(id);
         if (idEnd < 0) {
             return full(Reason.UNKNOWN_ID);

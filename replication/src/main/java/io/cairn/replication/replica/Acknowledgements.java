@@ -118,6 +118,6 @@ final class Acknowledgements {
 
     /** The offset up to which applied data is also durable, or -1 if none is. */
     private long synced(long applied) {
-        return Math.min(applied, engine.keyspace().safe());
+        return Math.min(applied, engine.keyspace().recoverableOffset());
     }
 }

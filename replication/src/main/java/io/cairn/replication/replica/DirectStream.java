@@ -1,6 +1,6 @@
 package io.cairn.replication.replica;
 
-import io.cairn.engine.replay.StreamApplier;
+import io.cairn.engine.replay.CommandApplier;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -11,11 +11,11 @@ import java.nio.ByteBuffer;
  * <p><i>Confined to the link thread.</i>
  */
 final class DirectStream implements LinkStream {
-    private final StreamApplier applier;
+    private final CommandApplier applier;
     private final Clock clock;
     private final LinkInput input = new LinkInput();
 
-    DirectStream(StreamApplier applier, Clock clock) {
+    DirectStream(CommandApplier applier, Clock clock) {
         this.applier = applier;
         this.clock = clock;
     }

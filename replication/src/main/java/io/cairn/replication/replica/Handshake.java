@@ -4,7 +4,7 @@ import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Voter;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -51,14 +51,14 @@ final class Handshake {
     private static final String VALKEY_VERSION = "9.0.0";
 
     private final ReplicationSettings settings;
-    private final LogIdentity own;
+    private final WalIdentity own;
     private final long position;
     private final Greeting greeting;
     private final @Nullable String chunks;
     private final List<String> ids;
     private final Queue<Step> awaited = new ArrayDeque<>();
     private boolean introduced;
-    private @Nullable LogIdentity reportedIds;
+    private @Nullable WalIdentity reportedIds;
     private @Nullable PrimaryHistory primary;
     private @Nullable Greeting reply;
 
@@ -69,7 +69,7 @@ final class Handshake {
      * @param chunks the capability {@link Capabilities#SNAPSHOT_CHUNKS} to announce, or null
      */
     Handshake(
-            ReplicationSettings settings, LogIdentity own, long position, Greeting greeting, @Nullable String chunks) {
+            ReplicationSettings settings, WalIdentity own, long position, Greeting greeting, @Nullable String chunks) {
         this.chunks = chunks;
         this.greeting = greeting;
         this.settings = settings;
@@ -99,7 +99,7 @@ final class Handshake {
 
     /** The primary's replication ids, or null if it did not report them. */
     @Nullable
-    LogIdentity primaryIds() {
+    WalIdentity primaryIds() {
         PrimaryHistory known = primary;
         return known == null ? null : known.identity();
     }
@@ -112,7 +112,7 @@ final class Handshake {
 
     /** What the replication ids prove about this node's WAL and the primary's. */
     Voter.Relation relation() {
-        LogIdentity other = primaryIds();
+        WalIdentity other = primaryIds();
         long common = other == null ? -1 : own.commonEnd(other);
         if (position == 0 || common >= position) {
             return Voter.Relation.PREFIX;
@@ -153,7 +153,7 @@ final class Handshake {
             case QUORUM -> reply = greetingOf(line);
             case INFO -> { // an error means that this user may not run INFO
                 PrimaryHistory reported = PrimaryHistory.of(line);
-                LogIdentity all = reportedIds;
+                WalIdentity all = reportedIds;
                 // Without INFO the start of the backlog is unknown; the reply to PSYNC will show whether it suffices.
                 primary = all == null ? reported : new PrimaryHistory(all, reported == null ? 0 : reported.start());
             }

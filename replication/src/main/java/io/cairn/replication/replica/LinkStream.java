@@ -2,7 +2,7 @@ package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.state.AppliedState;
-import io.cairn.engine.replay.StreamApplier;
+import io.cairn.engine.replay.CommandApplier;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -37,7 +37,7 @@ interface LinkStream {
             return new LoggedStream(engine.intake(isCurrent), wal.streamDbAt(wal.end()), messages);
         }
         AppliedState applied = engine.keyspace().state();
-        StreamApplier.Control control = new StreamApplier.Control() {
+        CommandApplier.Control control = new CommandApplier.Control() {
             @Override
             public void acknowledgementWanted(long offset, boolean isSynced) {
                 acknowledge.accept(offset);
@@ -54,14 +54,14 @@ interface LinkStream {
             }
         };
         return new DirectStream(
-                new StreamApplier(context.batch(), context.executor(), control, applied.offset(), applied.streamDb()),
+                new CommandApplier(context.batch(), context.executor(), control, applied.offset(), applied.streamDb()),
                 context.clock());
     }
 
     /**
      * Consumes all given bytes.
      *
-     * @throws io.cairn.engine.replay.StreamEndedException if this node no longer follows the stream
+     * @throws io.cairn.engine.replay.ReplayStoppedException if this node no longer follows the stream
      * @throws io.cairn.engine.resp.ProtocolException if the bytes are not valid commands; earlier commands are kept
      */
     void take(ByteBuffer bytes) throws IOException;

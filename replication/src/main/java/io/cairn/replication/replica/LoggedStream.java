@@ -1,7 +1,7 @@
 package io.cairn.replication.replica;
 
-import io.cairn.engine.replay.ReplicaLogWriter;
-import io.cairn.engine.replay.StreamScanner;
+import io.cairn.engine.replay.ReplicaWalWriter;
+import io.cairn.engine.replay.UnitScanner;
 import io.cairn.engine.resp.ProtocolException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -22,9 +22,9 @@ final class LoggedStream implements LinkStream {
     private static final int RECORD_BYTES = 1 << 20;
     private static final int MESSAGE_BYTES_MAX = 64 << 10;
 
-    private final ReplicaLogWriter writer;
+    private final ReplicaWalWriter writer;
     private final @Nullable Consumer<String> messages;
-    private final StreamScanner scanner;
+    private final UnitScanner scanner;
     private final ByteBuffer buffer = ByteBuffer.allocate(RECORD_BYTES);
     private int scanned; // number of buffered bytes that were scanned
     private int unitEnd; // end of the last complete unit in the buffer
@@ -36,10 +36,10 @@ final class LoggedStream implements LinkStream {
      * @param messages receives each message between the units once everything before it is in the WAL; null if the
      *     primary sends none
      */
-    LoggedStream(ReplicaLogWriter writer, int db, @Nullable Consumer<String> messages) {
+    LoggedStream(ReplicaWalWriter writer, int db, @Nullable Consumer<String> messages) {
         this.messages = messages;
         this.writer = writer;
-        this.scanner = new StreamScanner(db, messages != null);
+        this.scanner = new UnitScanner(db, messages != null);
     }
 
     @Override

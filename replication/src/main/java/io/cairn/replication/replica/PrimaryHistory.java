@@ -1,6 +1,6 @@
 package io.cairn.replication.replica;
 
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param identity its replication ids; Redis reports one former id, Cairn reports all
  * @param start oldest position from which it can serve a partial resync
  */
-record PrimaryHistory(LogIdentity identity, long start) {
+record PrimaryHistory(WalIdentity identity, long start) {
     /** Parses the Replication section of INFO, or returns null if the fields are missing or invalid. */
     static @Nullable PrimaryHistory of(String info) {
         String id = field(info, "master_replid:");
@@ -24,7 +24,7 @@ record PrimaryHistory(LogIdentity identity, long start) {
             long start = Long.parseLong(field(info, "repl_backlog_first_byte_offset:")) - 1;
             boolean hasFormer = end >= 0 && !former.isEmpty();
             return new PrimaryHistory(
-                    new LogIdentity(id, hasFormer ? List.of(new LogIdentity.Former(former, end)) : List.of()), start);
+                    new WalIdentity(id, hasFormer ? List.of(new WalIdentity.Former(former, end)) : List.of()), start);
         } catch (IllegalArgumentException e) {
             return null;
         }
@@ -39,16 +39,16 @@ record PrimaryHistory(LogIdentity identity, long start) {
     }
 
     /** Parses the ids after the first word of a reply: the current id, then each former id with its end. */
-    static LogIdentity ids(String line) throws IOException {
+    static WalIdentity ids(String line) throws IOException {
         List<String> words = List.of(line.split(" ", -1));
         try {
-            List<LogIdentity.Former> formers = new ArrayList<>();
+            List<WalIdentity.Former> formers = new ArrayList<>();
             for (String word : words.subList(2, words.size())) {
                 int colon = word.lastIndexOf(':');
-                formers.add(new LogIdentity.Former(
+                formers.add(new WalIdentity.Former(
                         word.substring(0, Math.max(0, colon)), Long.parseLong(word.substring(colon + 1))));
             }
-            return new LogIdentity(words.get(1), formers);
+            return new WalIdentity(words.get(1), formers);
         } catch (IllegalArgumentException e) {
             throw new IOException("invalid replication ids from primary: \"" + line + "\"", e);
         }
@@ -56,7 +56,7 @@ record PrimaryHistory(LogIdentity identity, long start) {
 
     /** An id under which both nodes have the same bytes up to a position, or null if there is none. */
     @Nullable
-    String idAt(LogIdentity own, long position) {
+    String idAt(WalIdentity own, long position) {
         return identity.idsAt(position).stream()
                 .filter(id -> own.isValid(id, position))
                 .findFirst()
@@ -67,7 +67,7 @@ record PrimaryHistory(LogIdentity identity, long start) {
      * The position where this node's history diverges from the primary's, or -1 if the primary cannot stream from
      * there.
      */
-    long divergenceOffset(LogIdentity own) {
+    long divergenceOffset(WalIdentity own) {
         long common = own.commonEnd(identity);
         return common < start ? -1 : common;
     }

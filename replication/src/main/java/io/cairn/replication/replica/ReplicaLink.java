@@ -3,7 +3,7 @@ package io.cairn.replication.replica;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.replay.Applier;
-import io.cairn.engine.replay.StreamEndedException;
+import io.cairn.engine.replay.ReplayStoppedException;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.StorageException;
@@ -16,7 +16,7 @@ import io.cairn.replication.quorum.Voter;
 import io.cairn.snapshot.chunk.CorruptChunkException;
 import io.cairn.snapshot.rdb.CorruptRdbException;
 import io.cairn.snapshot.rdb.RdbException;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -63,7 +63,7 @@ public final class ReplicaLink {
     private long connectAtMillis;
     private final Backoff backoff;
     private @Nullable Handshake handshake;
-    private @Nullable LogIdentity primaryIds; // as reported in the last handshake
+    private @Nullable WalIdentity primaryIds; // as reported in the last handshake
     private final LinkInput input = new LinkInput();
     private final Acknowledgements acknowledgements;
     private @Nullable LinkStream stream;
@@ -484,7 +484,7 @@ public final class ReplicaLink {
         } catch (Handshake.RefusedException e) {
             LOG.warn("primary rejected this replica primary={}:{} reason=\"{}\"", host, port, e.getMessage());
             disconnect(String.valueOf(e.getMessage()));
-        } catch (StreamEndedException e) {
+        } catch (ReplayStoppedException e) {
             stop();
         } catch (ProtocolException e) {
             onProtocolError(e);
@@ -615,7 +615,7 @@ public final class ReplicaLink {
         }
     }
 
-    private void partialResync(@Nullable LogIdentity primary) throws IOException {
+    private void partialResync(@Nullable WalIdentity primary) throws IOException {
         if (primary != null && !primary.id().equals(engine.identity().id())) {
             if (!engine.adopt(primary, this::isFollowed)) {
                 return;

@@ -1,6 +1,6 @@
 package io.cairn.replication.replica;
 
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 
 /**
@@ -17,7 +17,7 @@ record SnapshotPoint(String id, long offset) {
         String[] words = line.split(" ", -1);
         try {
             if (words.length > 2) {
-                return new SnapshotPoint(LogIdentity.of(words[1]).id(), Long.parseLong(words[2]));
+                return new SnapshotPoint(WalIdentity.of(words[1]).id(), Long.parseLong(words[2]));
             }
         } catch (IllegalArgumentException e) {
             throw new IOException("primary replied to PSYNC with \"" + line + "\"", e);

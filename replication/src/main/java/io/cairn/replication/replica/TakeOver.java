@@ -1,7 +1,7 @@
 package io.cairn.replication.replica;
 
 import io.cairn.replication.quorum.Greeting;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +43,7 @@ final class TakeOver {
         }
     }
 
-    ByteBuffer request(LogIdentity own, long end) {
+    ByteBuffer request(WalIdentity own, long end) {
         attempts++;
         return Handshake.command("PSYNC", own.id(), Long.toString(end + 1), "FAILOVER");
     }

@@ -5,14 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.replication.primary.Resync.Reason;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ResyncTest {
     private static final String OWN = "a".repeat(40);
     private static final String PREVIOUS = "b".repeat(40);
-    private static final LogIdentity IDENTITY = LogIdentity.of(PREVIOUS).continuedAs(OWN, 500);
+    private static final WalIdentity IDENTITY = WalIdentity.of(PREVIOUS).continuedAs(OWN, 500);
 
     private static Resync decide(String id, long offset) {
         return Resync.decide(List.of(id), offset, IDENTITY, 100, 1000);
@@ -57,7 +57,7 @@ class ResyncTest {
     void requiresFullResyncForUnknownIdsAndOnRequest() {
         assertEquals(Reason.UNKNOWN_ID, decide("c".repeat(40), 600).reason());
         assertEquals(Reason.REQUESTED, decide("?", -1).reason());
-        Resync withoutPrevious = Resync.decide(List.of(PREVIOUS), 200, LogIdentity.of(OWN), 0, 1000);
+        Resync withoutPrevious = Resync.decide(List.of(PREVIOUS), 200, WalIdentity.of(OWN), 0, 1000);
         assertEquals(Reason.UNKNOWN_ID, withoutPrevious.reason());
     }
 }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.Seeded;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -262,8 +262,8 @@ class ReplicationSimulationTest {
 
     /** Up to where both say that they have the same history; -1 if they know of none. */
     private static long commonEnd(SimulatedNode one, SimulatedNode other) {
-        LogIdentity ofOne = one.engine().identity();
-        LogIdentity ofOther = other.engine().identity();
+        WalIdentity ofOne = one.engine().identity();
+        WalIdentity ofOther = other.engine().identity();
         return ofOne.idsAt(0).stream()
                 .mapToLong(id -> Math.min(ofOne.endOf(id), ofOther.endOf(id)))
                 .max()

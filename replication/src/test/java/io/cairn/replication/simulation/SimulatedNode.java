@@ -32,8 +32,8 @@ import io.cairn.replication.replica.LinkState;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.snapshot.digest.DumpDiff;
 import io.cairn.testing.LiveDirectory;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -439,7 +439,7 @@ final class SimulatedNode {
         }
 
         private String info() {
-            LogIdentity identity = engine.identity();
+            WalIdentity identity = engine.identity();
             return "master_replid:" + identity.id() + "\r\nmaster_replid2:"
                     + Objects.requireNonNullElse(identity.previousId(), "0") + "\r\nsecond_repl_offset:"
                     + (identity.previousEnd() < 0 ? -1 : identity.previousEnd() + 1)

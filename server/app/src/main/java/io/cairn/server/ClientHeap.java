@@ -25,8 +25,8 @@ final class ClientHeap {
         long defaultBytes = Math.max(SERVER_HEAP_BYTES, heap - SERVER_HEAP_BYTES) / 2;
         HeapBudget all = new HeapBudget(defaultBytes, new HeapBudget.Rows() {
             @Override
-            public long passingBytes() {
-                return engine.keyspace().store().passingBytes();
+            public long unflushedLargeRowBytes() {
+                return engine.keyspace().store().unflushedLargeRowBytes();
             }
 
             @Override

@@ -33,9 +33,9 @@ import io.cairn.server.execution.Admission;
 import io.cairn.server.execution.AppliedCommands;
 import io.cairn.server.execution.CommandRunner;
 import io.cairn.server.execution.Pause;
+import io.cairn.server.execution.ReplayExecutor;
 import io.cairn.server.execution.Scheduler;
 import io.cairn.server.execution.ScriptCalls;
-import io.cairn.server.execution.StreamExecutor;
 import io.cairn.server.execution.Transactions;
 import io.cairn.server.heap.HeapBudget;
 import io.cairn.server.info.Info;
@@ -90,7 +90,7 @@ public final class Server implements AutoCloseable {
     private final Rates rates;
     private final Sessions sessions = new Sessions();
     private final Broker broker;
-    private final StreamExecutor executor;
+    private final ReplayExecutor executor;
     private final Pause pause = new Pause();
     private final Loading loading;
     private final Waiters waiters = new Waiters();
@@ -113,7 +113,7 @@ public final class Server implements AutoCloseable {
     private Server(
             Configuration configuration,
             Engine engine,
-            StreamExecutor executor,
+            ReplayExecutor executor,
             DumpFile dump,
             Broker broker,
             ServerCommands.Shutdown shutdown,
@@ -296,7 +296,7 @@ public final class Server implements AutoCloseable {
         EngineSettings settings = new EngineSettings(configuration);
         Broker broker = new Broker();
         Succession succession = new Succession();
-        StreamExecutor executor = new StreamExecutor(
+        ReplayExecutor executor = new ReplayExecutor(
                 new CommandTable(ReplicatedCommands.replayed(broker, FunctionEngine.TRUSTING, succession)),
                 new Counters(clock));
         configuration.follow(Directives.PROPAGATION_ERRORS, value -> executor.skipErrors(value.equals("ignore")));
@@ -337,7 +337,7 @@ public final class Server implements AutoCloseable {
 
     /** Assembles a server that neither listens nor recovers, and returns its commands. */
     static CommandTable commands(Configuration configuration) throws IOException {
-        StreamExecutor executor = new StreamExecutor(new CommandTable(List.of()), new Counters(Clock.SYSTEM));
+        ReplayExecutor executor = new ReplayExecutor(new CommandTable(List.of()), new Counters(Clock.SYSTEM));
         try (Engine engine = Engine.take(new EngineSettings(configuration).options(), executor, StepObserver.NONE)) {
             DumpFile dump = new DumpFile(configuration, engine.clock());
             Server server = new Server(

@@ -1,6 +1,6 @@
 package io.cairn.wal.simulation;
 
-import io.cairn.wal.LogFile;
+import io.cairn.wal.WalFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -11,7 +11,7 @@ import java.nio.channels.FileChannel;
  *
  * <p><i>Thread-safe.</i>
  */
-final class SimulatedFile implements LogFile {
+final class SimulatedFile implements WalFile {
     private final SimulatedDirectory directory;
     private final String name;
     private final Inode inode;

@@ -290,12 +290,12 @@ class ArchitectureTest {
     private record Arrow(String from, String... to) {}
 
     /**
-     * Classes of one package that need each other, and why they may: they are parts of one thing, which nobody reads or changes alone.
-     * Where a class only wants another's constant or error, that belongs beside them instead.
+     * The permitted dependency cycles within a package, each with its reason. Their classes form one component. If a
+     * class needs only a constant or an exception of another, move that to a class of its own instead.
      */
-    private static final List<Together> CIRCLES = List.of(
-            new Together(
-                    "a batch's parts ask for the rest of it",
+    private static final List<PermittedCycle> CYCLES = List.of(
+            new PermittedCycle(
+                    "the components of a batch call back into it",
                     "engine.keyspace.batch",
                     "BatchNeeds",
                     "CommandBatch",
@@ -304,77 +304,77 @@ class ArchitectureTest {
                     "KeyWalk",
                     "RowAccess",
                     "WholeDatabases"),
-            new Together(
+            new PermittedCycle(
                     "the lock reports when a blocking batch has finished",
                     "engine.keyspace.lock",
                     "KeyspaceLock",
                     "BlockingBatch"),
-            new Together(
-                    "a cache of ranges and what it consists of",
+            new PermittedCycle(
+                    "the range cache, its shards, entries and cursors share one data structure",
                     "engine.rows.cache",
                     "CachedRange",
                     "CollectionRanges",
                     "RangeCache",
                     "RangeCursor",
                     "RangeShard"),
-            new Together(
-                    "a store, its checkpoints, and cursors over both",
+            new PermittedCycle(
+                    "the store creates checkpoints and cursors, which read its tables",
                     "engine.rows.memory",
                     "MemoryCheckpoint",
                     "MemoryCursor",
                     "MemoryRowStore"),
-            new Together(
-                    "a database, and cursors over it",
+            new PermittedCycle(
+                    "the database creates cursors, which use its native handles",
                     "engine.rows.rocks",
                     "FileMergeCursor",
                     "RocksCursor",
                     "RocksDatabase",
                     "SstKeys"),
-            new Together(
-                    "an element lies in the rows' layout",
+            new PermittedCycle(
+                    "elements are decoded with the row layout, which passes them to visitors",
                     "engine.types.element",
                     "Element",
                     "ElementRows",
                     "ElementVisitor"),
-            new Together(
-                    "one type of values: its layouts, changes and loading",
+            new PermittedCycle(
+                    "a data type delegates to its encodings, editors and loader, which share its row format",
                     "engine.types.list",
                     "ListBlocks",
                     "ListLoader",
                     "ListRows",
                     "Lists",
                     "PackedList"),
-            new Together(
-                    "one type of values: its layouts, changes and loading",
+            new PermittedCycle(
+                    "a data type delegates to its encodings, editors and loader, which share its row format",
                     "engine.types.set",
                     "SetBuilder",
                     "SetEdit",
                     "Sets"),
-            new Together(
-                    "one type of values: its layouts, changes and loading",
+            new PermittedCycle(
+                    "a data type delegates to its encodings, editors and loader, which share its row format",
                     "engine.types.zset",
                     "SortedSetEdit",
                     "SortedSetFront",
                     "SortedSetLoader",
                     "SortedSets"),
-            new Together(
-                    "one type of values: a stream, its groups and its front",
+            new PermittedCycle(
+                    "a stream creates its consumer groups and its trimming state, which update its rows",
                     "engine.types.stream",
                     "StoredStream",
                     "StreamFront",
                     "StreamGroup"),
-            new Together(
-                    "a tree, and the part of it that balances",
+            new PermittedCycle(
+                    "the index calls the rebalancer, which rewrites its nodes",
                     "engine.types.zset",
                     "ScoreIndex",
                     "ScoreIndexRebalancer"),
-            new Together(
-                    "all replicas, each of them, and clients that wait for them",
+            new PermittedCycle(
+                    "feeds report acknowledgements to their registry, which the waiting clients query",
                     "replication.primary",
                     "AckWaiters",
                     "ReplicaFeed",
                     "ReplicaFeeds"),
-            new Together(
+            new PermittedCycle(
                     "the states of one state machine, each of which returns the next",
                     "replication.quorum",
                     "Disputed",
@@ -386,25 +386,35 @@ class ArchitectureTest {
                     "Leading",
                     "Stopped",
                     "Ungrouped"),
-            new Together(
-                    "a stream chooses between its two kinds",
+            new PermittedCycle(
+                    "the interface has the factory for its two implementations",
                     "replication.replica",
                     "DirectStream",
                     "LinkStream",
                     "LoggedStream"),
-            new Together("all of them and one of them", "server.blocking", "Waiter", "Waiters"),
-            new Together("a node and the connections to it", "server.cluster.node", "Link", "Member"),
-            new Together("a call may wait, and goes on as a call", "server.command", "BlockRequest", "Call"),
-            new Together("a point lies in a cell, which has a middle", "server.command.geo", "GeoCell", "Point"),
-            new Together(
-                    "all that clients have of the heap, and each one's share",
+            new PermittedCycle("an entry removes itself from its registry", "server.blocking", "Waiter", "Waiters"),
+            new PermittedCycle(
+                    "a node owns its links, and a link identifies its node", "server.cluster.node", "Link", "Member"),
+            new PermittedCycle(
+                    "a call creates a block request, which is retried with a new call",
+                    "server.command",
+                    "BlockRequest",
+                    "Call"),
+            new PermittedCycle(
+                    "points and geohash cells convert to each other", "server.command.geo", "GeoCell", "Point"),
+            new PermittedCycle(
+                    "per-client reservations update the budget that grants them",
                     "server.heap",
                     "HeapBudget",
                     "HeapShare",
                     "UnreservedUsage"),
-            new Together("a sketch and its older form", "server.command.hyperloglog", "Sketch", "SparseRegisters"),
-            new Together(
-                    "an interpreter: values, functions and calls are made of each other",
+            new PermittedCycle(
+                    "the dense and sparse encodings convert to each other",
+                    "server.command.hyperloglog",
+                    "Sketch",
+                    "SparseRegisters"),
+            new PermittedCycle(
+                    "the values, functions and call frames of an interpreter are mutually recursive",
                     "server.lua",
                     "Arguments",
                     "Builtin",
@@ -423,48 +433,63 @@ class ArchitectureTest {
                     "Parser",
                     "Proxy",
                     "StandardFunctions"),
-            new Together("a library and its two directions", "server.lua", "JsonDecoder", "JsonEncoder", "JsonLibrary"),
-            new Together(
-                    "a client on its event loop, seen from the socket, from its requests, and from the turn of all clients",
+            new PermittedCycle(
+                    "the library calls its encoder and decoder, which read its settings",
+                    "server.lua",
+                    "JsonDecoder",
+                    "JsonEncoder",
+                    "JsonLibrary"),
+            new PermittedCycle(
+                    "an event loop drives its connections, whose components schedule work on it",
                     "server.net",
                     "ClientRun",
                     "Connection",
                     "Loop",
                     "PushDelivery",
                     "SocketFlow"),
-            new Together("what scripts see, some of which looks at it", "server.script", "ApiFunctions", "Sandbox"),
-            new Together("functions run as scripts do", "server.script", "Functions", "Scripts"),
-            new Together(
-                    "a client, its cache, and the commits that tell it",
+            new PermittedCycle(
+                    "the sandbox registers the API functions, which read its state",
+                    "server.script",
+                    "ApiFunctions",
+                    "Sandbox"),
+            new PermittedCycle(
+                    "functions and scripts share one execution path", "server.script", "Functions", "Scripts"),
+            new PermittedCycle(
+                    "a session owns its tracking state, to which commits send invalidations",
                     "server.session",
                     "Committer",
                     "Session",
                     "Tracking"),
-            new Together("streams are the largest part of the format", "snapshot.rdb", "RdbWriter", "StreamWriter"),
-            new Together(
-                    "the log, and what opens, searches and reads it",
+            new PermittedCycle(
+                    "the RDB writer delegates streams to a class that uses its primitives",
+                    "snapshot.rdb",
+                    "RdbWriter",
+                    "StreamWriter"),
+            new PermittedCycle(
+                    "the WAL creates its opener, timestamp index and readers, which access its segments",
                     "wal",
-                    "LogOpener",
+                    "WalOpener",
                     "RecordClock",
                     "Wal",
                     "WalReader"),
-            new Together("all of them and one of them", "wal", "Pin", "Pins"),
-            new Together(
-                    "a restore is told of fields that are due",
+            new PermittedCycle("an entry removes itself from its registry", "wal", "Pin", "Pins"),
+            new PermittedCycle(
+                    "the restore creates the filter, which reports expiring fields to it",
                     "engine.offline",
                     "DirectoryRestore",
                     "ExpiringFieldFilter"),
-            new Together("all of them and one of them", "server.tls", "Handshakes", "IncomingHandshake"),
-            new Together(
-                    "the settings, and handlers that ask for them",
+            new PermittedCycle(
+                    "an entry removes itself from its registry", "server.tls", "Handshakes", "IncomingHandshake"),
+            new PermittedCycle(
+                    "the TLS configuration creates handlers, which read its current settings",
                     "server.tls",
                     "OutgoingHandshake",
                     "PlaintextPortGuard",
                     "Tls"));
 
-    private record Together(String why, String directory, String... classes) {
-        DependencyCycles.Circle circle() {
-            return new DependencyCycles.Circle(directory, Set.of(classes));
+    private record PermittedCycle(String why, String directory, String... classes) {
+        DependencyCycles.Cycle cycle() {
+            return new DependencyCycles.Cycle(directory, Set.of(classes));
         }
     }
 
@@ -534,21 +559,21 @@ class ArchitectureTest {
 
     @Test
     void classesOfAPackageFormNoNewCycles() {
-        List<DependencyCycles.Circle> found = DependencyCycles.of(CLASSES);
-        List<DependencyCycles.Circle> known =
-                CIRCLES.stream().map(Together::circle).toList();
+        List<DependencyCycles.Cycle> found = DependencyCycles.of(CLASSES);
+        List<DependencyCycles.Cycle> known =
+                CYCLES.stream().map(PermittedCycle::cycle).toList();
         assertEquals(
                 List.of(),
                 found.stream()
-                        .filter(circle -> known.stream().noneMatch(circle::isWithin))
+                        .filter(cycle -> known.stream().noneMatch(cycle::isWithin))
                         .toList(),
-                "new circles");
+                "new cycles");
         assertEquals(
                 List.of(),
                 known.stream()
-                        .filter(circle -> found.stream().noneMatch(other -> other.isWithin(circle)))
+                        .filter(cycle -> found.stream().noneMatch(other -> other.isWithin(cycle)))
                         .toList(),
-                "no circles any more: take them out of the table");
+                "these cycles no longer exist: remove them from the table");
     }
 
     @Test

@@ -19,8 +19,8 @@ import java.util.TreeSet;
 final class DependencyCycles {
     private DependencyCycles() {}
 
-    /** All circles, each as its package and the simple names of its classes in order. */
-    static List<Circle> of(JavaClasses classes) {
+    /** All cycles, each as its package and the simple names of its classes in order. */
+    static List<Cycle> of(JavaClasses classes) {
         Map<String, Set<String>> needs = new TreeMap<>();
         for (JavaClass type : classes) {
             Set<String> needed = needs.computeIfAbsent(outermost(type), name -> new TreeSet<>());
@@ -33,20 +33,19 @@ final class DependencyCycles {
         }
         Map<String, Set<String>> reached = new TreeMap<>();
         needs.keySet().forEach(type -> reached.put(type, reached(type, needs)));
-        List<Circle> circles = new ArrayList<>();
+        List<Cycle> cycles = new ArrayList<>();
         Set<String> seen = new TreeSet<>();
         for (String type : needs.keySet()) {
-            Set<String> circle = new TreeSet<>(reached.get(type));
-            circle.removeIf(other -> !reached.get(other).contains(type));
-            if (circle.size() > 1 && seen.addAll(circle)) {
-                circles.add(new Circle(
+            Set<String> cycle = new TreeSet<>(reached.get(type));
+            cycle.removeIf(other -> !reached.get(other).contains(type));
+            if (cycle.size() > 1 && seen.addAll(cycle)) {
+                cycles.add(new Cycle(
                         packageOf(type),
-                        new TreeSet<>(circle.stream()
-                                .map(DependencyCycles::simpleName)
-                                .toList())));
+                        new TreeSet<>(
+                                cycle.stream().map(DependencyCycles::simpleName).toList())));
             }
         }
-        return circles;
+        return cycles;
     }
 
     /** Everything that a class needs, directly or through others. */
@@ -78,8 +77,8 @@ final class DependencyCycles {
     }
 
     /** Classes of a package, which is named relative to {@code io.cairn}. */
-    record Circle(String directory, Set<String> classes) {
-        boolean isWithin(Circle other) {
+    record Cycle(String directory, Set<String> classes) {
+        boolean isWithin(Cycle other) {
             return directory.equals(other.directory) && other.classes.containsAll(classes);
         }
     }

@@ -24,13 +24,13 @@ final class BatchEffects implements Commit.Log {
         static final Mark EMPTY = new Mark(0, -1, -1, 0, 0);
     }
 
-    private final LogBuffer bytes;
+    private final WalBuffer bytes;
     private List<Effect> effects = new ArrayList<>();
     private int firstDb = -1;
     private int db = -1;
     private long changes;
 
-    BatchEffects(LogBuffer bytes) {
+    BatchEffects(WalBuffer bytes) {
         this.bytes = bytes;
     }
 
@@ -78,7 +78,7 @@ final class BatchEffects implements Commit.Log {
         }
         if (count > 1) {
             bytes.expect(effects.stream()
-                    .mapToLong(effect -> LogBuffer.copiedBytes(effect.args()))
+                    .mapToLong(effect -> WalBuffer.copiedBytes(effect.args()))
                     .sum());
             select(effects.get(0).db());
             bytes.appendMulti();

@@ -75,7 +75,7 @@ public final class CommandBatch {
     private final Isolation isolation;
     private final BatchEvents events;
     private final BatchCommit changes;
-    private final BatchNeeds wants = new BatchNeeds(this);
+    private final BatchNeeds needs = new BatchNeeds(this);
     private final KeyLookups lookups = new KeyLookups();
     private final RowAccess rowAccess;
 
@@ -101,9 +101,9 @@ public final class CommandBatch {
         this.owner = owner;
         this.held = new HeldStripes(context, owner);
         this.access = new KeyspaceAccess(context, owner, mayWaitForDisk, held, dryRun);
-        this.log = new BatchEffects(new LogBuffer(!mayWaitForDisk));
+        this.log = new BatchEffects(new WalBuffer(!mayWaitForDisk));
         this.mode = new BatchMode(context);
-        this.rowAccess = new RowAccess(access, mode, rows, metaIndex, undo, trash, wants, this::holdsAllKeys);
+        this.rowAccess = new RowAccess(access, mode, rows, metaIndex, undo, trash, needs, this::holdsAllKeys);
         this.isolation = new Isolation(this, context.latestReadMicros);
         this.events = new BatchEvents(context);
         this.dependencies = new BatchDependencies(context.committed(), metas, layout);
@@ -292,7 +292,7 @@ public final class CommandBatch {
         layout.clear();
         dependencies.clear();
         replayedTo = -1;
-        wants.endBatch();
+        needs.endBatch();
     }
 
     // ---- context for commands
@@ -461,8 +461,8 @@ public final class CommandBatch {
     }
 
     /** Returns the interface through which the current command requests resources that it did not declare. */
-    public BatchNeeds wants() {
-        return wants;
+    public BatchNeeds needs() {
+        return needs;
     }
 
     // ---- keys
@@ -653,7 +653,7 @@ public final class CommandBatch {
             entry = metas.add(hash, db, namespace, key, stored, store.copiesRows());
             accessed(hash, stored, mode.areWritesQuiet());
             if (entry.original != null && store.copiesRows()) {
-                wants.countLoaded(entry.original);
+                needs.countLoaded(entry.original);
             }
         } else if (entry.db != db) { // after SWAPDB, so the commit would notify the wrong database's watchers
             if (entry.touched()) {
@@ -678,8 +678,8 @@ public final class CommandBatch {
 
     /** Counts the row that a key is about to get, and records its current one for rollback. */
     private void save(MetaOverlay.Entry entry, byte @Nullable [] next) {
-        wants.countKeyChange(entry.key, next);
-        wants.count(-undo.save(entry, 0, entry.row));
+        needs.countKeyChange(entry.key, next);
+        needs.count(-undo.save(entry, 0, entry.row));
     }
 
     private byte @Nullable [] lookup(int namespace, byte[] key, int hash, boolean withValue) {
@@ -724,8 +724,8 @@ public final class CommandBatch {
                 log.mark(),
                 trash.allocated(),
                 events.mark(),
-                wants.changedBytes(),
-                wants.heldBytes());
+                needs.changedBytes(),
+                needs.heldBytes());
     }
 
     /**
@@ -744,7 +744,7 @@ public final class CommandBatch {
         log.rollback(to.log());
         trash.rollback(to.allocated());
         events.rollback(to.eventCount());
-        wants.rollback(to.changedBytes(), to.heldBytes());
+        needs.rollback(to.changedBytes(), to.heldBytes());
     }
 
     /**
@@ -753,7 +753,7 @@ public final class CommandBatch {
      */
     public void release(Mark mark) {
         if (mark.cycle() == cycle) {
-            wants.countSuperseded(undo.release(mark.undo(), mark.enclosingUndo()));
+            needs.countSuperseded(undo.release(mark.undo(), mark.enclosingUndo()));
         }
     }
 
@@ -768,7 +768,7 @@ public final class CommandBatch {
         if (writes) {
             dependencies.accessesData();
         }
-        wants.beginUnit();
+        needs.beginUnit();
         if (log.effects() > 0) {
             throw new IllegalStateException("units cannot be nested");
         }
@@ -806,7 +806,7 @@ public final class CommandBatch {
 
     /** Closes the unit, after which it can no longer be rolled back. */
     public void endUnit() {
-        wants.endUnit();
+        needs.endUnit();
         dependencies.endUnit(isUnitChanged());
         log.close(); // may run out of memory, so the undo log is cleared afterwards
         undo.clear();

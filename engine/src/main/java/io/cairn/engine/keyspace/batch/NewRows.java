@@ -82,7 +82,7 @@ public final class NewRows implements AutoCloseable {
         long more = bytes - heldBytes;
         if (more != 0) {
             heldBytes = bytes;
-            batch.wants().count(more);
+            batch.needs().count(more);
         }
     }
 

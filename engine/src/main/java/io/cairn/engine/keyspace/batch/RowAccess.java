@@ -31,7 +31,7 @@ public final class RowAccess {
     private final MetaIndex metas;
     private final UndoLog undo;
     private final DroppedVersions trash;
-    private final BatchNeeds wants;
+    private final BatchNeeds needs;
     private final BooleanSupplier holdsAllKeys;
 
     RowAccess(
@@ -41,7 +41,7 @@ public final class RowAccess {
             MetaIndex metas,
             UndoLog undo,
             DroppedVersions trash,
-            BatchNeeds wants,
+            BatchNeeds needs,
             BooleanSupplier holdsAllKeys) {
         this.access = access;
         this.mode = mode;
@@ -49,13 +49,13 @@ public final class RowAccess {
         this.metas = metas;
         this.undo = undo;
         this.trash = trash;
-        this.wants = wants;
+        this.needs = needs;
         this.holdsAllKeys = holdsAllKeys;
     }
 
     /** A row of ROWS, SCORES or SYSTEM as the batch sees it, or null. The array must not be changed. */
     public byte @Nullable [] get(Family family, byte[] key) {
-        wants.countRow();
+        needs.countRow();
         byte[] own = rows.of(family).find(key);
         byte[] row = own == null ? access.row(family, key, false) : own;
         return row == RowChanges.DELETED ? null : row;
@@ -66,7 +66,7 @@ public final class RowAccess {
      * means that no other batch is likely to.
      */
     public byte @Nullable [] getAndKeep(byte[] key, boolean once) {
-        wants.countRow();
+        needs.countRow();
         byte[] known = rows.element(key);
         byte[] row = known == null ? rows.keep(key, access.row(Family.ROWS, key, once)) : known;
         return row == RowChanges.DELETED ? null : row;
@@ -107,12 +107,12 @@ public final class RowAccess {
 
     /** Modifies part of a {@link #writable} row in place. */
     public void edit(byte[] row, RowEdit edit) {
-        wants.countEdit();
+        needs.countEdit();
         undo.edit(row, edit);
     }
 
     private void changeRow(Family family, byte[] key, byte[] value, boolean isNew) {
-        wants.countRowChange(key, value);
+        needs.countRowChange(key, value);
         RowOverlay overlay = rows.of(family);
         boolean isMeasured =
                 access.keyspace().liveSize() != null && family != Family.SYSTEM && overlay.find(key) == null;
@@ -121,7 +121,7 @@ public final class RowAccess {
         if (isMeasured) {
             overlay.lastReplaces(storedBytes);
         }
-        wants.count(-freed);
+        needs.count(-freed);
     }
 
     /** The length of the row that a change replaces, or -1. Most commands have just read it, so it is cached. */
@@ -157,7 +157,7 @@ public final class RowAccess {
                         from,
                         to,
                         options.mayWait());
-        return access.mayWaitForDisk() ? seen : new CountedCursor(seen, wants::countRow);
+        return access.mayWaitForDisk() ? seen : new CountedCursor(seen, needs::countRow);
     }
 
     /**

@@ -7,7 +7,7 @@ import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StateKeys;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -69,7 +69,7 @@ public final class AppliedState {
 
     private static final int ID_BYTES = 40;
 
-    private volatile LogIdentity identity;
+    private volatile WalIdentity identity;
     private volatile long offset;
     private volatile int streamDb;
     private long versions;
@@ -84,7 +84,7 @@ public final class AppliedState {
     private boolean hasSplitRows;
     private boolean hasAllCounts = true; // only a salvage does without some
 
-    private AppliedState(LogIdentity identity, int[] namespaces, int nextNamespace, boolean hasSlots) {
+    private AppliedState(WalIdentity identity, int[] namespaces, int nextNamespace, boolean hasSlots) {
         this.identity = identity;
         this.namespaces = namespaces;
         this.nextNamespace = nextNamespace;
@@ -96,12 +96,12 @@ public final class AppliedState {
     }
 
     /** Returns the state of an empty keyspace whose WAL starts at {@code offset}. */
-    public static AppliedState empty(LogIdentity identity, int databases, long offset, int streamDb) {
+    public static AppliedState empty(WalIdentity identity, int databases, long offset, int streamDb) {
         return empty(identity, databases, false, offset, streamDb);
     }
 
     /** Returns the state of an empty keyspace, in cluster mode (with one database) if {@code inSlots}. */
-    public static AppliedState empty(LogIdentity identity, int databases, boolean inSlots, long offset, int streamDb) {
+    public static AppliedState empty(WalIdentity identity, int databases, boolean inSlots, long offset, int streamDb) {
         int spaces = inSlots ? KeySlot.COUNT : databases;
         AppliedState state = new AppliedState(identity, numbers(0, spaces), spaces, inSlots);
         state.setPosition(offset, streamDb);
@@ -150,11 +150,11 @@ public final class AppliedState {
     }
 
     /** Returns the replication IDs. The row store itself records only the most recent former ID. */
-    public LogIdentity identity() {
+    public WalIdentity identity() {
         return identity;
     }
 
-    void identity(LogIdentity next) {
+    void identity(WalIdentity next) {
         identity = next;
         layoutChanged = true;
     }
@@ -269,7 +269,7 @@ public final class AppliedState {
     }
 
     /** Adopts the WAL's replication IDs, before the keyspace is published. */
-    public void restored(LogIdentity ofLog) {
+    public void restored(WalIdentity ofLog) {
         byte[] stored = encodeLayout();
         identity = ofLog;
         layoutChanged |= !Arrays.equals(stored, encodeLayout());
@@ -519,8 +519,8 @@ public final class AppliedState {
         for (int db = stored; db < namespaces.length; db++) {
             namespaces[db] = nextNamespace++;
         }
-        LogIdentity identity =
-                previous == null ? LogIdentity.of(id) : LogIdentity.of(previous).continuedAs(id, previousEnd);
+        WalIdentity identity =
+                previous == null ? WalIdentity.of(id) : WalIdentity.of(previous).continuedAs(id, previousEnd);
         AppliedState state = new AppliedState(identity, namespaces, nextNamespace, hasSlots);
         state.imports = SlotImports.decode(row);
         state.layoutChanged = grown;

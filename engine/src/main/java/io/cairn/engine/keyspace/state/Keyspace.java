@@ -13,9 +13,9 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.RecordInDoubtException;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -186,7 +186,7 @@ public final class Keyspace implements AutoCloseable {
      * Returns the offset up to which a restart would recover everything, even after a power failure, or -1 without a
      * WAL.
      */
-    public long safe() {
+    public long recoverableOffset() {
         Wal log = wal;
         return log == null ? -1 : Math.min(state.offset(), log.durable());
     }
@@ -375,12 +375,12 @@ public final class Keyspace implements AutoCloseable {
      * Durably replaces the replication IDs between two commits. Clients are blocked meanwhile, so only the WAL is
      * synced here, and the rows persist the IDs at the next {@link #flush}.
      */
-    public void identity(LogIdentity next) {
+    public void identity(WalIdentity next) {
         identity(next, StepObserver.NONE);
     }
 
     /** Replaces the replication IDs and reports the steps to an observer. */
-    public void identity(LogIdentity next, StepObserver steps) {
+    public void identity(WalIdentity next, StepObserver steps) {
         commitLock.lock();
         try {
             persistIdentity();
@@ -453,7 +453,7 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /** Adopts the WAL's replication IDs, before the keyspace is published. */
-    public void restored(LogIdentity ofLog) {
+    public void restored(WalIdentity ofLog) {
         commitLock.lock();
         try {
             state.restored(ofLog);

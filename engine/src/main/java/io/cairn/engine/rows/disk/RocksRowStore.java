@@ -652,7 +652,7 @@ public final class RocksRowStore implements RowStore {
     }
 
     @Override
-    public long passingBytes() {
+    public long unflushedLargeRowBytes() {
         return buffer.excessBytes();
     }
 

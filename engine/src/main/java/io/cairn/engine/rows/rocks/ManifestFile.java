@@ -2,7 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.wal.Directory;
 import io.cairn.wal.LocalFiles;
-import io.cairn.wal.LogFile;
+import io.cairn.wal.WalFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -34,7 +34,7 @@ final class ManifestFile {
     static long intactEnd(Directory directory, String name, long from, long to) throws IOException {
         long end = from;
         ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        try (LogFile file = directory.openRead(name)) {
+        try (WalFile file = directory.openRead(name)) {
             for (long at = from; at < to; at += block.limit()) {
                 block.clear().limit((int) Math.min(BLOCK_BYTES - at % BLOCK_BYTES, to - at));
                 int read = file.readFully(block, at);

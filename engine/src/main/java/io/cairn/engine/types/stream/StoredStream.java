@@ -278,7 +278,7 @@ public final class StoredStream {
                 return few;
             }
         }
-        batch.wants().expectRows(before == null ? Math.min(length - keep, max) : 0);
+        batch.needs().expectRows(before == null ? Math.min(length - keep, max) : 0);
         List<byte[]> keys = new ArrayList<>();
         try (EntryCursor cursor = range(firstId, StreamId.LAST, false)) {
             boolean more = cursor.next();
@@ -299,7 +299,7 @@ public final class StoredStream {
                 deleted += keys.size();
                 length -= keys.size();
                 firstId = length == 0 ? StreamId.ZERO : more ? cursor.id() : lost();
-                batch.wants().expectRows(deleted);
+                batch.needs().expectRows(deleted);
             }
         }
         changed |= deleted > 0;

@@ -89,7 +89,7 @@ public final class StreamGroup {
     }
 
     void destroy() {
-        stream.batch.wants().expectRows(2 * pending + consumerCount);
+        stream.batch.needs().expectRows(2 * pending + consumerCount);
         byte[] kinds = {
             StreamRows.CONSUMER,
             StreamRows.PENDING,
@@ -153,7 +153,7 @@ public final class StreamGroup {
 
     /** Deletes a consumer with its pending entries. */
     public void delete(StreamConsumer consumer) {
-        stream.batch.wants().expectRows(2 * consumer.pending());
+        stream.batch.needs().expectRows(2 * consumer.pending());
         List<StreamId> claimed = new ArrayList<>();
         visitClaimed(consumer, StreamId.ZERO, StreamId.LAST, entry -> claimed.add(entry.id()));
         for (StreamId id : claimed) {

@@ -120,7 +120,7 @@ public final class Strings {
             batch.set(db, key, MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.NO_EXPIRY, value));
             return;
         }
-        batch.wants().requireHeap(length);
+        batch.needs().requireHeap(length);
         long version = batch.rows().newVersion();
         for (long at = 0; at < length; at += COMPOSED_CHUNKS * CHUNK_BYTES) {
             byte[] part = source.part(at, (int) Math.min(length - at, COMPOSED_CHUNKS * CHUNK_BYTES));
@@ -171,7 +171,7 @@ public final class Strings {
             int start = MetaRow.payloadStart(row) + Math.toIntExact(from);
             return Arrays.copyOfRange(row, start, start + length);
         }
-        batch.wants().requireHeap(length);
+        batch.needs().requireHeap(length);
         byte[] range = new byte[length];
         if (length == 0) {
             return range;

@@ -23,7 +23,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -44,7 +44,7 @@ class CommandBatchTest {
     private CommandBatch batch = new CommandBatch(context, true);
 
     private Keyspace newKeyspace() {
-        return new Keyspace(store, null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 4, 0, -1));
+        return new Keyspace(store, null, AppliedState.empty(WalIdentity.of("a".repeat(40)), 4, 0, -1));
     }
 
     @BeforeEach
@@ -107,7 +107,7 @@ class CommandBatchTest {
             batch.beginUnit(true);
             changeRows(most / 2);
             batch.endUnit();
-            assertTrue(batch.wants().isFull());
+            assertTrue(batch.needs().isFull());
             batch.commit(); // and nothing of it is in the heap
         }
         batch.begin(NOW);
@@ -521,7 +521,7 @@ class CommandBatchTest {
                     }
                     return method.invoke(store, args);
                 });
-        keyspace = new Keyspace(failing, null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 4, 0, -1));
+        keyspace = new Keyspace(failing, null, AppliedState.empty(WalIdentity.of("a".repeat(40)), 4, 0, -1));
         context.keyspace(keyspace);
         set(0, "k", row("v", MetaRow.NO_EXPIRY));
         assertThrows(StorageException.class, batch::commit);

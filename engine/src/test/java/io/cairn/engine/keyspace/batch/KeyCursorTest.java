@@ -15,7 +15,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.testing.Seeded;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
@@ -33,7 +33,7 @@ class KeyCursorTest {
     private int steps;
 
     KeyCursorTest() {
-        AppliedState state = AppliedState.empty(LogIdentity.of("f".repeat(40)), 16, 0, -1);
+        AppliedState state = AppliedState.empty(WalIdentity.of("f".repeat(40)), 16, 0, -1);
         context.keyspace(new Keyspace(counted(RowStore.class, new MemoryRowStore()), null, state));
         batch = new CommandBatch(context, true);
         batch.begin(1);

@@ -8,7 +8,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.NumberedRows;
 import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.util.Objects;
 import org.openjdk.jcstress.annotations.Actor;
@@ -42,7 +42,7 @@ public class PublicationStress {
     private static volatile long notified;
 
     static {
-        AppliedState empty = AppliedState.empty(LogIdentity.of("a".repeat(40)), 1, 0, -1);
+        AppliedState empty = AppliedState.empty(WalIdentity.of("a".repeat(40)), 1, 0, -1);
         CONTEXT.keyspace(new Keyspace(new MemoryRowStore(), null, empty));
         Watches.Watcher watcher = () -> notified = written;
         CONTEXT.watches().add(0, KEYS[0], watcher);

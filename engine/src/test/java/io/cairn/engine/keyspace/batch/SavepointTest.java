@@ -16,7 +16,7 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.testing.Seeded;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -48,7 +48,7 @@ class SavepointTest {
 
     private CommandBatch begin() {
         context.keyspace(
-                new Keyspace(new MemoryRowStore(), null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 1, 0, -1)));
+                new Keyspace(new MemoryRowStore(), null, AppliedState.empty(WalIdentity.of("a".repeat(40)), 1, 0, -1)));
         CommandBatch batch = new CommandBatch(context, true);
         batch.begin(1);
         for (int i = 0; i < KEYS; i++) {
@@ -145,7 +145,7 @@ class SavepointTest {
             }
         });
         batch.rollback(unit);
-        assertEquals(0, batch.wants().uncommittedBytes());
+        assertEquals(0, batch.needs().uncommittedBytes());
         assertNull(batch.rows().get(Family.ROWS, key(0)));
         assertFalse(batch.isTouched(0, key(1)));
     }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.testing.Seeded;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that the size is a function of the live rows, and how accurate its sample is. */
 final class LiveSizeTest {
-    private static final AppliedState STATE = AppliedState.empty(LogIdentity.of("0".repeat(40)), 1, 0, -1);
+    private static final AppliedState STATE = AppliedState.empty(WalIdentity.of("0".repeat(40)), 1, 0, -1);
     private static final byte[] REPETITIVE = "row 17 ".repeat(600).getBytes(StandardCharsets.US_ASCII);
 
     private final Map<Integer, byte[]> rows = new HashMap<>();

@@ -8,7 +8,7 @@ import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ToolException;
-import io.cairn.wal.CorruptLogException;
+import io.cairn.wal.CorruptWalException;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -133,7 +133,7 @@ public final class LogCommand implements Callable<Integer> {
             console.say(notice);
         })) {
             print(wal, filter, printer);
-        } catch (CorruptLogException e) {
+        } catch (CorruptWalException e) {
             throw new ToolException(
                     "the WAL is corrupt in " + e.file() + (e.position() < 0 ? "" : " at offset " + e.position()) + ": "
                             + e.reason(),

@@ -1,6 +1,6 @@
 package io.cairn.server.backup;
 
-import io.cairn.engine.replay.StreamInput;
+import io.cairn.engine.replay.CommandInput;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the reading thread.</i>
  */
-final class ArchivedLog implements StreamInput {
+final class ArchivedLog implements CommandInput {
     private final Prefetcher<LogPart, LogPart> parts;
     private final long end;
     private long position;

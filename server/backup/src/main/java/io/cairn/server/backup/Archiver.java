@@ -4,14 +4,14 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.state.AppliedState;
-import io.cairn.wal.CorruptLogException;
+import io.cairn.wal.CorruptWalException;
 import io.cairn.wal.FsDirectory;
 import io.cairn.wal.LocalFiles;
-import io.cairn.wal.LogTruncatedException;
 import io.cairn.wal.Pin;
 import io.cairn.wal.RecordClock;
 import io.cairn.wal.Threads;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalTruncatedException;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -436,7 +436,7 @@ final class Archiver {
                 destination.requireOwned(); // last, so that a flush never confirms a history that has been superseded
             }
             return !closed;
-        } catch (CorruptLogException e) {
+        } catch (CorruptWalException e) {
             if (engine.applied() < end) {
                 throw e; // a new base backup would not cover the corrupt range yet
             }
@@ -566,14 +566,14 @@ final class Archiver {
                     boolean isLast = rest.end() - known.position() <= bytes;
                     known = send(rest, known, isLast ? rest.end() : partEnd(rest, known.position(), bytes));
                 }
-            } catch (CorruptLogException e) {
+            } catch (CorruptWalException e) {
                 LOG.error("the unarchived part of the replaced WAL is corrupt and is discarded", e);
             }
         }
         LocalFiles.deleteRecursively(rest());
     }
 
-    private synchronized long pinApplied(Wal wal) throws LogTruncatedException {
+    private synchronized long pinApplied(Wal wal) throws WalTruncatedException {
         Pin held = pin;
         if (held != null) {
             held.close();
@@ -597,7 +597,7 @@ final class Archiver {
             pin = wal.pin(position, false);
             pinned = wal;
             return true;
-        } catch (LogTruncatedException e) {
+        } catch (WalTruncatedException e) {
             return false;
         }
     }

@@ -1,6 +1,6 @@
 package io.cairn.server.backup;
 
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -91,23 +91,23 @@ final class Lines {
     }
 
     /** The replication ids under {@code id} and {@code former}. */
-    LogIdentity identity() throws IOException {
-        List<LogIdentity.Former> formers = new ArrayList<>();
+    WalIdentity identity() throws IOException {
+        List<WalIdentity.Former> formers = new ArrayList<>();
         for (String former : all("former")) {
             String[] words = former.split(" ", 2);
-            formers.add(new LogIdentity.Former(words[0], words.length < 2 ? -1 : parsed(words[1])));
+            formers.add(new WalIdentity.Former(words[0], words.length < 2 ? -1 : parsed(words[1])));
         }
         try {
-            return new LogIdentity(one("id"), formers);
+            return new WalIdentity(one("id"), formers);
         } catch (IllegalArgumentException e) {
             throw new CorruptBackupException(file, "is damaged: " + e.getMessage(), e);
         }
     }
 
     /** Writes replication ids in the form that {@link #identity} reads. */
-    static void write(StringBuilder text, LogIdentity identity) {
+    static void write(StringBuilder text, WalIdentity identity) {
         text.append("id ").append(identity.id()).append('\n');
-        for (LogIdentity.Former former : identity.formers()) {
+        for (WalIdentity.Former former : identity.formers()) {
             text.append("former ")
                     .append(former.id())
                     .append(' ')

@@ -1,7 +1,7 @@
 package io.cairn.server.backup;
 
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalReader;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -62,7 +62,7 @@ record LogPart(
         int streamDb,
         long firstMillis,
         long lastMillis,
-        LogIdentity identity) {
+        WalIdentity identity) {
     static final Pattern NAME = Pattern.compile("(00[0-9]{18})(?:-([0-9a-f]{16}))?[.]log[.]lz4");
 
     private static final String KIND = "cairn log";

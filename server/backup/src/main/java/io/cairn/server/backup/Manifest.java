@@ -2,7 +2,7 @@ package io.cairn.server.backup;
 
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.keyspace.state.AppliedState;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ public record Manifest(
         long takenMillis,
         long recordMillis,
         Lineage lineage,
-        LogIdentity identity,
+        WalIdentity identity,
         long offset,
         int streamDb,
         int databases,

@@ -1,7 +1,7 @@
 package io.cairn.server.backup;
 
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -102,7 +102,7 @@ record Progress(
     }
 
     /** Whether a WAL with these ids includes everything that is archived, and the last base backup. */
-    boolean isOf(LogIdentity identity) {
+    boolean isOf(WalIdentity identity) {
         return identity.isValid(id, position()) && (position() >= baseOffset || identity.isValid(baseId, baseOffset));
     }
 

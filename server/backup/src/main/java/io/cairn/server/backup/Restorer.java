@@ -7,10 +7,10 @@ import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.offline.DirectoryRestore;
+import io.cairn.engine.replay.CommandApplier;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.engine.replay.LogCommands;
-import io.cairn.engine.replay.StreamApplier;
 import io.cairn.engine.replay.UnitFailedException;
+import io.cairn.engine.replay.WalCommands;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
@@ -168,10 +168,10 @@ public final class Restorer {
             throws IOException {
         AppliedState state = restore.context().keyspace().state();
         long from = state.offset();
-        StreamApplier applier = new StreamApplier(batch, executor, (offset, isSynced) -> {}, from, state.streamDb());
+        CommandApplier applier = new CommandApplier(batch, executor, (offset, isSynced) -> {}, from, state.streamDb());
         long now = 0;
         ArchivedLog log = new ArchivedLog(plan.parts(), from, plan.position());
-        try (LogCommands commands = new LogCommands(log)) {
+        try (WalCommands commands = new WalCommands(log)) {
             applier.prefetchFrom(commands::upcoming);
             for (byte[][] args = commands.next(); args != null; args = commands.next()) {
                 now = log.millisAt(commands.position());
@@ -219,7 +219,7 @@ public final class Restorer {
         private final Expiring expiring;
         private final long moment;
         private final long now;
-        private final StreamApplier applier;
+        private final CommandApplier applier;
         private long position;
         private long expired;
 
@@ -235,7 +235,7 @@ public final class Restorer {
             this.moment = momentMillis;
             this.now = nowMillis;
             this.position = restore.context().keyspace().state().offset();
-            this.applier = new StreamApplier(batch, executor, (offset, isSynced) -> {}, position, 0);
+            this.applier = new CommandApplier(batch, executor, (offset, isSynced) -> {}, position, 0);
         }
 
         /** Returns the number of keys and fields that have expired since the restored time. */

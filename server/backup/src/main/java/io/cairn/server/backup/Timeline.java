@@ -1,6 +1,6 @@
 package io.cairn.server.backup;
 
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import java.util.List;
 
 /**
@@ -79,7 +79,7 @@ public record Timeline(String history, List<Manifest> bases, List<LogPart> parts
                 && !includesOther;
     }
 
-    private LogIdentity identity() {
+    private WalIdentity identity() {
         return parts.isEmpty() ? lastBase().identity() : lastPart().identity();
     }
 

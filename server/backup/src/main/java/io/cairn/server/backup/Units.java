@@ -1,6 +1,6 @@
 package io.cairn.server.backup;
 
-import io.cairn.engine.replay.LogCommands;
+import io.cairn.engine.replay.WalCommands;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ final class Units implements AutoCloseable {
     private static final Set<String> CONTROL_COMMANDS = Set.of("", "select", "ping", "replconf", "multi", "exec");
 
     private final ArchivedLog log;
-    private final LogCommands commands;
+    private final WalCommands commands;
     private final List<byte[][]> unit = new ArrayList<>();
     private int db;
     private long start;
@@ -50,7 +50,7 @@ final class Units implements AutoCloseable {
     /** Reads a part up to an offset. Every part starts with a unit. */
     Units(LogPart part, long to) {
         this.log = new ArchivedLog(List.of(part), part.from(), to);
-        this.commands = new LogCommands(log);
+        this.commands = new WalCommands(log);
         this.db = Math.max(0, part.streamDb());
         this.start = part.from();
     }

@@ -9,7 +9,7 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.EngineSettings;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -158,9 +158,9 @@ final class ArchiveTest {
     void walRewoundToBeforeItsBaseBackupIsANewHistory() throws IOException {
         Manifest base = sample.first("history", 1000, 0, TAKEN);
         Progress progress = Progress.from("there", "history", 900, "id").with(base);
-        LogIdentity cutBefore = LogIdentity.of("id").continuedAs("next", 950);
-        assertTrue(progress.isOf(LogIdentity.of("id")));
-        assertTrue(progress.isOf(LogIdentity.of("id").continuedAs("next", 1000)));
+        WalIdentity cutBefore = WalIdentity.of("id").continuedAs("next", 950);
+        assertTrue(progress.isOf(WalIdentity.of("id")));
+        assertTrue(progress.isOf(WalIdentity.of("id").continuedAs("next", 1000)));
         assertFalse(progress.isOf(cutBefore));
         assertTrue(
                 progress.at(ChainLink.unchained(1100), "next").isOf(cutBefore),

@@ -1,8 +1,8 @@
 package io.cairn.server.backup;
 
 import io.cairn.wal.FsDirectory;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -82,7 +82,7 @@ final class SampleArchive {
                 takenMillis,
                 recordMillis,
                 lineage,
-                LogIdentity.of("id"),
+                WalIdentity.of("id"),
                 offset,
                 0,
                 16,

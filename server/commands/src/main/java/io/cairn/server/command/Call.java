@@ -175,7 +175,7 @@ public final class Call {
      */
     public Parts parts(long expected) {
         if (ofReply == null || expected > 0) {
-            ofReply = batch.wants().gather(expected);
+            ofReply = batch.needs().gather(expected);
         }
         return new Parts(ofReply, expected);
     }
@@ -183,7 +183,7 @@ public final class Call {
     /** Reserves heap for one of many rows or values that the command keeps until it ends, and returns it. */
     public byte @Nullable [] keep(byte @Nullable [] source) {
         if (kept == null) {
-            kept = batch.wants().gather(0);
+            kept = batch.needs().gather(0);
         }
         kept.add(source == null ? 0 : source.length);
         return source;

@@ -7,8 +7,8 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.event.Announcements;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.replay.CommandApplier;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.engine.replay.StreamApplier;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.server.command.Call;
@@ -255,7 +255,7 @@ public final class Node implements Subject {
     /** Applies what another node has logged, as a replica does that has seen nothing yet. */
     public void applyLogOf(Node primary) {
         ByteBuffer bytes = primary.log(0);
-        new StreamApplier(batch, new Executor(), (offset, isSynced) -> {}, 0, -1).apply(bytes, clock.getAsLong());
+        new CommandApplier(batch, new Executor(), (offset, isSynced) -> {}, 0, -1).apply(bytes, clock.getAsLong());
         if (bytes.hasRemaining()) {
             throw new IllegalStateException("the last " + bytes.remaining() + " bytes are no whole command");
         }

@@ -239,7 +239,7 @@ public final class BlockedClientServer {
         if (command.is(Flag.WRITE) && batch.mode().lacksReplicas()) {
             return Reply.error(CommittedOffset.NOREPLICAS);
         }
-        command.eachKey(waiter.db(), waiter.args(), (each, db) -> batch.wants().require(db, each));
+        command.eachKey(waiter.db(), waiter.args(), (each, db) -> batch.needs().require(db, each));
         CommandBatch.Mark mark = batch.mark();
         try {
             batch.beginUnit(command.is(Flag.WRITE));

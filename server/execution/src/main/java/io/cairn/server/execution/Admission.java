@@ -113,7 +113,7 @@ public final class Admission {
     public boolean needsCommit(CommandBatch batch, CommandTable.@Nullable Entry entry) {
         return entry != null
                 && (entry.is(Flag.DENYOOM) || entry.is(Flag.MAY_REPLICATE) || entry == exec)
-                && batch.wants().uncommittedBytes() > 0
+                && batch.needs().uncommittedBytes() > 0
                 && policy.refusesGrowth() != null;
     }
 

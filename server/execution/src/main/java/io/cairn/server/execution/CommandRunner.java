@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Calls command handlers on behalf of a client ({@link Worker}), of EXEC or a script ({@link #runWithin}), or of a
- * command stream ({@link StreamExecutor}).
+ * command stream ({@link ReplayExecutor}).
  *
  * <p><i>Thread-safe.</i>
  */

@@ -133,7 +133,7 @@ final class PooledRun implements Recipient {
         CommandBatch batch = worker.batch();
         worker.answersOnly(this);
         try {
-            batch.wants().grantHeap(answered == 0 ? heapBytes : 0);
+            batch.needs().grantHeap(answered == 0 ? heapBytes : 0);
             if (!hasStarted) {
                 hasStarted = true;
                 if (requests.size() == 1 || !isDiskBusy) {
@@ -148,7 +148,7 @@ final class PooledRun implements Recipient {
                 if (missing != null) {
                     return missing;
                 }
-                batch.wants().grantHeap(0);
+                batch.needs().grantHeap(0);
                 wanted.clear();
                 rounds = 0;
                 prefetches = 0;
@@ -207,7 +207,7 @@ final class PooledRun implements Recipient {
         durablePosition = Math.max(durablePosition, worker.takePosition());
         worker.answersOnly(null);
         worker.batch().abandon();
-        worker.batch().wants().grantHeap(Long.MAX_VALUE);
+        worker.batch().needs().grantHeap(Long.MAX_VALUE);
     }
 
     /** Runs the next request and returns what it needs, or null if it was answered. */
@@ -228,14 +228,14 @@ final class PooledRun implements Recipient {
         CommandTable.Entry entry = request.entry();
         CommandBatch batch = worker.batch();
         long maxBytes = batch.context().maxHeapBytes();
-        if (worker.requirements().runsOnce(session, entry) && batch.wants().givenBytes() < maxBytes) {
+        if (worker.requirements().runsOnce(session, entry) && batch.needs().givenBytes() < maxBytes) {
             return new BatchNeeds.Heap(maxBytes); // it cannot be retried
         }
         needsAllKeys |= worker.requirements().needsAllKeys(session, entry);
         needsExclusive |= worker.requirements().isExclusive(session, entry);
         if (!needsExclusive && entry.is(Flag.OFF_LOOP) && entry.is(Flag.ADMIN) && entry.onlyKey() == 0) {
             worker.commit();
-            batch.wants().grantHeap(Long.MAX_VALUE); // SAVE reads all rows, one at a time, and cannot be retried
+            batch.needs().grantHeap(Long.MAX_VALUE); // SAVE reads all rows, one at a time, and cannot be retried
             Reply reply = worker.runLocked(session, entry, request.args());
             if (reply != null || !(worker.need() instanceof BatchNeeds.Key)) { // DEBUG OBJECT may need a lock
                 return answered(worker, reply);

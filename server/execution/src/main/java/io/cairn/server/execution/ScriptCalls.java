@@ -64,18 +64,18 @@ public final class ScriptCalls implements ScriptedCommands {
     public Reply run(CommandBatch batch, Session session, byte[][] args, Set<Limit> limits) {
         CommandTable.Entry entry = admit(batch, session, args, limits);
         if (entry.is(Flag.EXCLUSIVE)) {
-            batch.wants().requireExclusive();
+            batch.needs().requireExclusive();
         }
         if (entry.is(Flag.OFF_LOOP) && !batch.mayWaitForDisk()) {
             throw WouldBlockException.INSTANCE;
         }
         if (entry.is(Flag.REMOTE)) {
-            batch.wants().requireNoRetry();
+            batch.needs().requireNoRetry();
         }
         lockKeys(batch, session, entry, args);
-        long held = batch.wants().heldBytes();
+        long held = batch.needs().heldBytes();
         if (entry.is(Flag.WRITE)) {
-            batch.wants().countBrought(args);
+            batch.needs().countBrought(args);
             limits.add(Limit.HAS_WRITTEN);
         }
         if (entry.is(Flag.REMOTE)) {
@@ -85,7 +85,7 @@ public final class ScriptCalls implements ScriptedCommands {
         Reply reply = limits.contains(Limit.HAS_MIGRATED)
                 ? runContained(batch, session, entry, args)
                 : runRetryable(batch, session, entry, args);
-        batch.wants().heldBytes(held); // the script copies the reply to off-heap memory
+        batch.needs().heldBytes(held); // the script copies the reply to off-heap memory
         return reply;
     }
 
@@ -137,7 +137,7 @@ public final class ScriptCalls implements ScriptedCommands {
     private static void lockKeys(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
         int only = entry.onlyKey();
         if (only > 0 && only < args.length) {
-            batch.wants().require(session.db(), args[only]);
+            batch.needs().require(session.db(), args[only]);
         }
         if (only >= 0) {
             return;
@@ -145,7 +145,7 @@ public final class ScriptCalls implements ScriptedCommands {
         List<DbKey> keys = new ArrayList<>();
         entry.collectKeys(batch.databases(), session.db(), args, keys);
         for (DbKey key : keys) {
-            batch.wants().require(key.db(), key.key());
+            batch.needs().require(key.db(), key.key());
         }
     }
 

@@ -224,7 +224,7 @@ public final class Transactions {
         }
         transaction.running(true);
         TransactionReplies replies =
-                new TransactionReplies(batch.wants(), transaction.queue().size());
+                new TransactionReplies(batch.needs(), transaction.queue().size());
         boolean isIrrevocable = false;
         for (Transaction.Queued queued : transaction.queue()) {
             isIrrevocable |= queued.entry().is(Flag.REMOTE);

@@ -110,7 +110,7 @@ public final class Worker implements Committer {
 
     /** Must be called on the worker's thread before any other method. */
     public void begin() {
-        batch.wants().requireHeapForRows();
+        batch.needs().requireHeapForRows();
         CURRENT.set(this);
     }
 
@@ -168,7 +168,7 @@ public final class Worker implements Committer {
         if (batch.isOpen()) {
             boolean joins = author == null
                     && !mayReselect
-                    && !batch.wants().isFull()
+                    && !batch.needs().isFull()
                     && !isAuthor(session, entry, args)
                     && !requirements.needsCommit(session, entry)
                     && (!batch.mayWaitForDisk() || Stopwatch.nanos() - begunNanos < YOUNG_NANOS)

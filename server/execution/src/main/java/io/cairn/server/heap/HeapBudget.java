@@ -35,7 +35,7 @@ public final class HeapBudget implements SharedHeap {
     /** The heap usage of rows. */
     public interface Rows {
         /** Bytes of large values waiting to be flushed to disk. */
-        default long passingBytes() {
+        default long unflushedLargeRowBytes() {
             return 0;
         }
 
@@ -214,7 +214,7 @@ public final class HeapBudget implements SharedHeap {
     }
 
     private long freeBytes() {
-        return maxBytes - takenBytes - changedBytes - heldBytes() - rows.passingBytes();
+        return maxBytes - takenBytes - changedBytes - heldBytes() - rows.unflushedLargeRowBytes();
     }
 
     // ---- batches

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *   IDLE --request decoded--> READY --all sockets read--> RUNNING --no request left--> IDLE
  *   RUNNING --yields to other clients--> READY
  *   RUNNING --must wait--> (waiting) --{@link Connection#endWaiting}--> IDLE --{@link Connection#resume}--> RUNNING
- *   LEAVING --end of the loop iteration--> ELSEWHERE
+ *   SUBMITTING --end of the loop iteration--> SUBMITTED
  * </pre>
  *
  * <p>In any state, nothing runs while the client is not reading its replies, while too many of them wait for replicas,
@@ -65,13 +65,13 @@ final class ClientRun {
         /** Suspended by CLIENT PAUSE. */
         PAUSED,
         /** Throttled by pub/sub or disk back-pressure. */
-        SLOWED,
+        THROTTLED,
         /** To be submitted to the worker pool at the end of the loop iteration. */
-        LEAVING,
+        SUBMITTING,
         /**
          * Owned by a pool thread together with the session, or waiting for a heap reservation before it is submitted.
          */
-        ELSEWHERE,
+        SUBMITTED,
         /** Blocked (BLPOP, WAIT). */
         DEFERRED;
 
@@ -82,11 +82,11 @@ final class ClientRun {
 
         /** Whether the request still runs after the client has disconnected. */
         boolean outlivesClient() {
-            return this == READY || this == SLOWED || isElsewhere();
+            return this == READY || this == THROTTLED || isOffloaded();
         }
 
-        boolean isElsewhere() {
-            return this == LEAVING || this == ELSEWHERE;
+        boolean isOffloaded() {
+            return this == SUBMITTING || this == SUBMITTED;
         }
     }
 
@@ -95,13 +95,13 @@ final class ClientRun {
     private final Worker worker;
     private final Requirements requirements;
     private final RequestQueue requestQueue;
-    private final RequestReservation room;
+    private final RequestReservation reservation;
     private State state = State.IDLE;
     private long readyBytes;
 
-    private List<Request> leaving = List.of();
-    private boolean wasSlowed; // exempts the next command from throttling
-    private boolean mayReturn; // the leaving command can run on this loop once its rows are cached
+    private List<Request> offloaded = List.of();
+    private boolean wasThrottled; // exempts the next command from throttling
+    private boolean mayReturn; // the offloaded command can run on this loop once its rows are cached
     private boolean wasPrefetched; // the next command has returned from the pool, and does not do so again
     private @Nullable Runnable early; // a deferred reply that arrived before the command returned from the pool
     private final Queue<Runnable> between = new ArrayDeque<>(0); // run when the session returns from the pool
@@ -112,15 +112,15 @@ final class ClientRun {
         this.worker = loop.worker();
         this.requirements = worker.requirements();
         this.requestQueue = requestQueue;
-        this.room = new RequestReservation(connection::inLoop, requestQueue, share);
+        this.reservation = new RequestReservation(connection::inLoop, requestQueue, share);
     }
 
     State state() {
         return state;
     }
 
-    RequestReservation room() {
-        return room;
+    RequestReservation reservation() {
+        return reservation;
     }
 
     /** Whether the next request must wait. */
@@ -174,7 +174,7 @@ final class ClientRun {
         try {
             do {
                 runDecoded();
-            } while (readsOn());
+            } while (canResumeDecoding());
         } catch (RuntimeException | Error e) {
             connection.failed(e);
         } finally {
@@ -191,18 +191,18 @@ final class ClientRun {
     }
 
     /** Whether decoding can continue with a request that the decoder suspended for lack of a heap reservation. */
-    private boolean readsOn() {
+    private boolean canResumeDecoding() {
         if (state != State.RUNNING || requestQueue.decoder().excessBytes() == 0 || !connection.isOpen() || mustWait()) {
             return false;
         }
-        if (room.grant(loop.heapBudget().isTight(), this::runOn)) {
+        if (reservation.grant(loop.heapBudget().isTight(), this::resumeDecoding)) {
             return true;
         }
         state = State.TOO_LARGE;
         return false;
     }
 
-    private void runOn() {
+    private void resumeDecoding() {
         if (!connection.isGone()) {
             connection.endWaiting();
             connection.resume();
@@ -245,10 +245,10 @@ final class ClientRun {
 
     /** Releases the heap reservation that is no longer needed. No request may be in progress. */
     void releaseReservation() {
-        if (!room.isEmpty()
+        if (!reservation.isEmpty()
                 && !connection.session().transaction().isOpen()
                 && connection.replyQueue().heapBytes() < RequestDecoder.FREE_BYTES) {
-            room.settle();
+            reservation.settle();
         }
     }
 
@@ -259,7 +259,7 @@ final class ClientRun {
             connection.account();
         }
         ParsedRequest request = peek();
-        room.taken();
+        reservation.taken();
         requestQueue.take();
         return request;
     }
@@ -269,7 +269,7 @@ final class ClientRun {
         if (!requestQueue.isDecoded()) {
             boolean isLarge = requestQueue.decoder().allowedBytes() > 0;
             requestQueue.lookAhead(connection.session().isAuthenticated());
-            room.noteShare(isLarge);
+            reservation.noteShare(isLarge);
             if (requestQueue.aheadCount() > 1) {
                 loop.fetch(connection);
             }
@@ -319,14 +319,14 @@ final class ClientRun {
     private void run(CommandTable.Entry entry, byte[][] args) {
         Session session = connection.session();
         Need missing = loop.services().pause().hold(worker.batch(), session, entry, args);
-        if (missing == null && !wasSlowed && !wasPrefetched) {
-            missing = loop.slows(entry);
+        if (missing == null && !wasThrottled && !wasPrefetched) {
+            missing = loop.throttle(entry);
         }
-        wasSlowed = false;
+        wasThrottled = false;
         if (missing == null && requirements.mayChange(entry)) {
             session.wrote();
         }
-        if (missing == null && (room.isLarge() || requirements.leavesLoop(session, entry, args))) {
+        if (missing == null && (reservation.isLarge() || requirements.leavesLoop(session, entry, args))) {
             missing = Need.Place.DISK;
         }
         Reply reply = null;
@@ -366,13 +366,13 @@ final class ClientRun {
     private void defer() {
         state = State.DEFERRED;
         releaseReservation(); // it may block forever and must not keep its reservation
-        connection.readOn();
+        connection.resumeReading();
     }
 
     /** Answers a blocked command. */
     void answerDeferred(Deferral deferral, Reply reply, long durablePosition, boolean andClose) {
         Session session = connection.session();
-        if (state.isElsewhere()) {
+        if (state.isOffloaded()) {
             early = () -> answerDeferred(deferral, reply, durablePosition, andClose);
         } else if (session.settle(deferral)) {
             if (andClose) {
@@ -404,7 +404,7 @@ final class ClientRun {
 
     /** Runs a task when no command is in progress. If the task has to wait, runs {@code meanwhile} immediately. */
     void between(Runnable task, Runnable meanwhile) {
-        if (state.isElsewhere()) {
+        if (state.isOffloaded()) {
             meanwhile.run();
             between.add(task);
         } else {
@@ -426,16 +426,16 @@ final class ClientRun {
         if (missing instanceof Need.Until until && !(missing instanceof BlockingBatch)) {
             park(until, request);
         } else {
-            leave(missing, request);
+            offload(missing, request);
         }
     }
 
     /** Parks the request and retries it on this event loop when the condition is over. */
     private void park(Need.Until until, Request request) {
-        State waiting = until instanceof Pause.Hold && loop.services().pause().isOn() ? State.PAUSED : State.SLOWED;
+        State waiting = until instanceof Pause.Hold && loop.services().pause().isOn() ? State.PAUSED : State.THROTTLED;
         sameRequest();
         putBack(request);
-        room.putBack();
+        reservation.putBack();
         state = waiting;
         loop.services()
                 .scheduler()
@@ -443,21 +443,21 @@ final class ClientRun {
                         until,
                         () -> connection.inLoop(() -> {
                             if (state == waiting) { // otherwise the client has disconnected
-                                wasSlowed = waiting == State.SLOWED;
+                                wasThrottled = waiting == State.THROTTLED;
                                 connection.endWaiting();
                                 connection.resume();
-                                wasSlowed = false;
+                                wasThrottled = false;
                             }
                         }));
     }
 
     /** Marks the request for the worker pool, together with the plain commands pipelined after it. */
-    private void leave(Need missing, Request request) {
-        room.wants(missing);
-        state = State.LEAVING;
-        leaving = new ArrayList<>();
-        leaving.add(request);
-        loop.leaves(this);
+    private void offload(Need missing, Request request) {
+        reservation.request(missing);
+        state = State.SUBMITTING;
+        offloaded = new ArrayList<>();
+        offloaded.add(request);
+        loop.offload(this);
         if (request.entry().isPlain()) {
             follow();
         }
@@ -469,7 +469,7 @@ final class ClientRun {
      */
     private void follow() {
         Session session = connection.session();
-        while (leaving.size() < MAX_FOLLOWERS
+        while (offloaded.size() < MAX_FOLLOWERS
                 && !session.transaction().isOpen()
                 && !session.slots().isAsking()) {
             ParsedRequest next = peek();
@@ -488,22 +488,22 @@ final class ClientRun {
             if (requirements.mayChange(entry)) {
                 session.wrote();
             }
-            leaving.add(new Request(entry, args));
+            offloaded.add(new Request(entry, args));
             requestQueue.take();
         }
     }
 
     /** Submits the marked requests to the pool. The preceding commands have been committed. */
     void submit() {
-        state = State.ELSEWHERE;
-        List<Request> requests = leaving;
-        leaving = List.of();
+        state = State.SUBMITTED;
+        List<Request> requests = offloaded;
+        offloaded = List.of();
         loop.counters().commandsOffLoop.add(requests.size() - (wasPrefetched ? 1 : 0));
         boolean writes = requests.stream().anyMatch(each -> requirements.mayChange(each.entry()));
         Scheduler scheduler = loop.services().scheduler();
         Completion completion = (replies, upTo, left, missing) ->
-                connection.inLoop(() -> ranElsewhere(requests, replies, upTo, left, missing));
-        room.whenGranted(
+                connection.inLoop(() -> completedOnPool(requests, replies, upTo, left, missing));
+        reservation.whenGranted(
                 writes, bytes -> scheduler.submit(connection.session(), requests, bytes, mayReturn, completion));
     }
 
@@ -511,7 +511,7 @@ final class ClientRun {
      * Receives the replies and the unexecuted requests from the pool. Messages that arrived for the client meanwhile
      * follow the replies.
      */
-    private void ranElsewhere(
+    private void completedOnPool(
             List<Request> requests,
             ReplyBuffer replies,
             long durablePosition,
@@ -525,7 +525,7 @@ final class ClientRun {
         for (int i = left.size() - 1; i >= 0; i--) {
             putBack(left.get(i));
         }
-        room.returnedFromPool(!left.isEmpty(), isRetry, missing);
+        reservation.returnedFromPool(!left.isEmpty(), isRetry, missing);
         loop.messages().handFirst();
         state = State.IDLE;
         answerAndResume(durablePosition, () -> {

@@ -125,7 +125,7 @@ final class Connection extends ChannelInboundHandlerAdapter
 
     /** Runs the client's remaining requests and then releases its state. */
     private void leave() {
-        if (run.room().withdraw()) { // the reply has no reader, or the request will never be complete
+        if (run.reservation().withdraw()) { // the reply has no reader, or the request will never be complete
             run.endWaiting();
         }
         if (!session().isDeferred()) {
@@ -147,8 +147,8 @@ final class Connection extends ChannelInboundHandlerAdapter
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof ChannelInputShutdownEvent && life == Life.OPEN) {
             life = Life.INPUT_ENDED;
-            if (run.room().withdraw()) {
-                boolean isReply = run.state().isElsewhere();
+            if (run.reservation().withdraw()) {
+                boolean isReply = run.state().isOffloaded();
                 run.endWaiting();
                 if (isReply) { // the reply would take long, and Redis does not delay the close for it either
                     ctx.close();
@@ -237,7 +237,7 @@ final class Connection extends ChannelInboundHandlerAdapter
             }
             boolean isLarge = decoder().allowedBytes() > 0;
             requestQueue.receive(in, loop.arrays(), session().isAuthenticated());
-            run.room().noteShare(isLarge);
+            run.reservation().noteShare(isLarge);
             if (!requestQueue.isReady()) {
                 if (loop.heapBudget().isTight()) {
                     decoder().stop(); // the rest needs a reservation, as for a large request
@@ -297,9 +297,9 @@ final class Connection extends ChannelInboundHandlerAdapter
     }
 
     /** Resumes reading: the client may block forever, and a disconnect is only seen after all its input. */
-    void readOn() {
+    void resumeReading() {
         account();
-        flow.readOn();
+        flow.resumeReading();
     }
 
     // ---- output
@@ -366,7 +366,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         if (life == Life.GONE || session().isClosing()) {
             return false;
         }
-        if (run.state() == ClientRun.State.ELSEWHERE) {
+        if (run.state() == ClientRun.State.SUBMITTED) {
             replyQueue.keep(pushMessage);
             account();
             return false;
@@ -424,7 +424,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     void endDismissed() {
         end("client heap limit exceeded, evicting the largest client", loop.counters().evictedClients);
         gone(); // do not wait for the channel event: other clients need the memory
-        if (!run.state().isElsewhere()) {
+        if (!run.state().isOffloaded()) {
             requestQueue.abandon();
         }
     }

@@ -295,7 +295,7 @@ final class Loop {
      * Returns the condition that throttles a publisher, or null. It waits up to one second for full push queues to
      * drain, or briefly when clients use much of the heap.
      */
-    Need.@Nullable Until slows(CommandTable.Entry entry) {
+    Need.@Nullable Until throttle(CommandTable.Entry entry) {
         if (slowingMillis() == 0 || !publishes(entry)) {
             return null;
         }
@@ -346,7 +346,7 @@ final class Loop {
     }
 
     /** Queues a client's requests for submission to the pool at the end of the iteration. */
-    void leaves(ClientRun run) {
+    void offload(ClientRun run) {
         leaving.add(run);
     }
 

@@ -92,7 +92,7 @@ final class RequestReservation {
     // ---- the reply
 
     /** Records the need of the next request if it is heap. */
-    void wants(@Nullable Need missing) {
+    void request(@Nullable Need missing) {
         if (missing instanceof BatchNeeds.Heap heap) {
             wantedBytes = Math.max(wantedBytes, heap.bytes());
         }
@@ -108,7 +108,7 @@ final class RequestReservation {
     void returnedFromPool(boolean isLeft, boolean isRetry, @Nullable Need missing) {
         hasNextItsShare = isLeft;
         grantedBytes = isRetry ? grantedBytes : 0;
-        wants(missing);
+        request(missing);
     }
 
     /**

@@ -105,7 +105,7 @@ final class SocketFlow {
             return;
         }
         if (requestQueue.heapBytes() <= maxBytes()) {
-            readOn();
+            resumeReading();
         }
         watch();
     }
@@ -122,10 +122,10 @@ final class SocketFlow {
     /** Resumes reading when requests are no longer waiting. */
     void reset() {
         extraInputBytes = 0;
-        readOn();
+        resumeReading();
     }
 
-    void readOn() {
+    void resumeReading() {
         if (stopped && connection.isOpen()) {
             stopped = false;
             channel.config().setAutoRead(true);

@@ -85,7 +85,7 @@ final class ScriptRun {
 
     /** Returns the heap accounting for the reply. */
     HeapReservation gather() {
-        return batch.wants().gather(0);
+        return batch.needs().gather(0);
     }
 
     Kind kind() {

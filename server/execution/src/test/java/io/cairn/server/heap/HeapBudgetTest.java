@@ -13,13 +13,13 @@ import org.junit.jupiter.api.Test;
 class HeapBudgetTest {
     private static final long MAX_COUNT = 100;
 
-    private long passing;
+    private long unflushed;
     private long staying;
     private long nowMillis = 50_000;
     private final HeapBudget heapBudget = new HeapBudget(MAX_COUNT, new HeapBudget.Rows() {
         @Override
-        public long passingBytes() {
-            return passing;
+        public long unflushedLargeRowBytes() {
+            return unflushed;
         }
 
         @Override
@@ -94,10 +94,10 @@ class HeapBudgetTest {
 
     @Test
     void rowsCountAsLongAsTheyAreInTheHeap() {
-        passing = 50;
+        unflushed = 50;
         take("first", 60);
         assertEquals(List.of(), grant);
-        passing = 30;
+        unflushed = 30;
         heapBudget.grant();
         assertEquals(List.of("first"), grant);
     }

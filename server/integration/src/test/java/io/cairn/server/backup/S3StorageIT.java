@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.peer.S3Server;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.InputStream;
@@ -101,7 +101,7 @@ final class S3StorageIT {
         assertTrue(destination.has(rows));
 
         Manifest.Lineage lineage = new Manifest.Lineage("", null, "", 7);
-        Manifest base = new Manifest(2, 7, 0, lineage, LogIdentity.of("id"), 0, 0, 16, false, "1", 0, List.of(rows));
+        Manifest base = new Manifest(2, 7, 0, lineage, WalIdentity.of("id"), 0, 0, 16, false, "1", 0, List.of(rows));
         destination.requireStored(base);
         archive.rows(rows).delete(); // by a prune that had not seen the announcement yet
         assertFalse(destination.has(rows));

@@ -11,18 +11,18 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.replay.CommandApplier;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.engine.replay.StreamApplier;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.admin.DatabaseCommands;
 import io.cairn.server.differential.Families;
-import io.cairn.server.execution.StreamExecutor;
+import io.cairn.server.execution.ReplayExecutor;
 import io.cairn.server.stats.Counters;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.WalReader;
 import io.cairn.wal.time.Clock;
@@ -43,7 +43,7 @@ import java.util.Map;
  * @param identity replication ids
  * @param offset replication offset
  */
-record CrashedState(Map<String, String> values, LogIdentity identity, long offset) {
+record CrashedState(Map<String, String> values, WalIdentity identity, long offset) {
     private static final Limits LIMITS = new Limits(16, 32, 8, 16, 32, 8);
 
     /** Directives that make a server retain its whole WAL, and use small collections and small files. */
@@ -132,7 +132,7 @@ record CrashedState(Map<String, String> values, LogIdentity identity, long offse
         EngineContext context = new EngineContext(Clock.SYSTEM);
         context.keyspace(keyspace);
         context.limits(LIMITS);
-        new StreamApplier(new CommandBatch(context, true), executor(), (offset, isSynced) -> {}, 0, -1)
+        new CommandApplier(new CommandBatch(context, true), executor(), (offset, isSynced) -> {}, 0, -1)
                 .apply(bytes.flip(), System.currentTimeMillis());
         assertEquals(0, bytes.remaining(), "log ends at the end of a command");
         assertEquals(engine.offset(), keyspace.state().offset(), "offset of the replayed log");
@@ -142,6 +142,6 @@ record CrashedState(Map<String, String> values, LogIdentity identity, long offse
     static CommandExecutor executor() {
         List<Command> commands = new ArrayList<>(Families.commands());
         commands.addAll(DatabaseCommands.commands());
-        return new StreamExecutor(new CommandTable(commands), new Counters(Clock.SYSTEM));
+        return new ReplayExecutor(new CommandTable(commands), new Counters(Clock.SYSTEM));
     }
 }

@@ -10,8 +10,8 @@ import io.cairn.engine.directory.LostWrites;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.resp.RequestEncoder;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
@@ -91,7 +91,7 @@ final class PowerLossChild {
         promise();
 
         engine.context().committed().require(1);
-        LogIdentity primary = LogIdentity.of("b".repeat(40));
+        WalIdentity primary = WalIdentity.of("b".repeat(40));
         Staging staging = engine.stage(primary.id(), 500_000);
         staging.sink().string(0, "received".getBytes(US_ASCII), -1, new byte[5000]);
         assertTrue(engine.install(staging, primary, () -> true));

@@ -45,8 +45,8 @@ import io.cairn.server.stats.Rates;
 import io.cairn.server.tls.Tls;
 import io.cairn.testing.server.RawClient;
 import io.cairn.wal.FsDirectory;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
@@ -415,7 +415,7 @@ final class FailedCommitIT {
     private static void serve(FailingStore store, @Nullable Wal log, Durability durability, Conversation conversation)
             throws IOException {
         EngineContext context = new EngineContext(Clock.SYSTEM);
-        context.keyspace(new Keyspace(store, log, AppliedState.empty(LogIdentity.of(ID), 16, 0, 0)));
+        context.keyspace(new Keyspace(store, log, AppliedState.empty(WalIdentity.of(ID), 16, 0, 0)));
         Counters counters = new Counters(Clock.SYSTEM);
         AtomicReference<CommandTable> made = new AtomicReference<>();
         Open open = new Open();

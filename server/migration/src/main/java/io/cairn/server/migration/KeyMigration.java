@@ -113,15 +113,15 @@ final class KeyMigration {
 
     /** Runs the command. The keys are locked on entry. */
     Reply run() {
-        long givenBytes = batch.wants().givenBytes();
-        long heldBytes = batch.wants().heldBytes();
-        batch.wants().grantHeap(Long.MAX_VALUE); // The command cannot be retried once keys have been sent.
+        long givenBytes = batch.needs().givenBytes();
+        long heldBytes = batch.needs().heldBytes();
+        batch.needs().grantHeap(Long.MAX_VALUE); // The command cannot be retried once keys have been sent.
         batch.mode().quiet(true); // Migrated keys are unlikely to be read again.
         try {
             return moveAll();
         } finally {
-            batch.wants().grantHeap(givenBytes);
-            batch.wants().heldBytes(heldBytes);
+            batch.needs().grantHeap(givenBytes);
+            batch.needs().heldBytes(heldBytes);
         }
     }
 

@@ -1,6 +1,6 @@
 package io.cairn.server.persistence;
 
-import io.cairn.engine.replay.LogCommands;
+import io.cairn.engine.replay.WalCommands;
 import io.cairn.engine.resp.ProtocolException;
 import java.io.Closeable;
 import java.io.IOException;
@@ -38,7 +38,7 @@ interface CommandReader extends Closeable {
      * left by an editor.
      */
     static CommandReader ofProtocol(Path file, long from) throws IOException {
-        LogCommands commands = new LogCommands(new FileInput(file, from));
+        WalCommands commands = new WalCommands(new FileInput(file, from));
         return new CommandReader() {
             @Override
             public byte @Nullable [][] next() throws IOException {

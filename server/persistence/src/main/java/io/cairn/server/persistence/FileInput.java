@@ -1,6 +1,6 @@
 package io.cairn.server.persistence;
 
-import io.cairn.engine.replay.StreamInput;
+import io.cairn.engine.replay.CommandInput;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -12,7 +12,7 @@ import java.nio.file.StandardOpenOption;
  *
  * <p><i>Confined to the loading thread.</i>
  */
-final class FileInput implements StreamInput {
+final class FileInput implements CommandInput {
     private final FileChannel channel;
     private final long bytes;
     private long position;

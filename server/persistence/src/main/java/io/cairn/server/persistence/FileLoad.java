@@ -4,9 +4,9 @@ import io.cairn.engine.directory.InitialData;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.offline.LoadSteps;
+import io.cairn.engine.replay.CommandApplier;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.engine.replay.StreamApplier;
-import io.cairn.engine.replay.StreamCutException;
+import io.cairn.engine.replay.TruncatedInputException;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.snapshot.RdbFile;
@@ -322,7 +322,7 @@ public final class FileLoad implements InitialData {
         Path file = files.get(number);
         boolean isLast = number == files.size() - 1;
         long bytes = Files.size(file);
-        StreamApplier applier = applier(batch, reader, db);
+        CommandApplier applier = applier(batch, reader, db);
         long whole = reader.position(); // The end of the last complete command or transaction.
         long begun = whole;
         try {
@@ -351,7 +351,7 @@ public final class FileLoad implements InitialData {
                 leaveOut(file, whole, bytes, isLast);
             }
             applier.commit(batch.context().clock().wallMillis());
-        } catch (StreamCutException e) {
+        } catch (TruncatedInputException e) {
             if (TornEnd.isFollowed(file, begun)) {
                 throw corrupt(file, reader.place(begun), "an incomplete command is followed by other commands", e);
             }
@@ -364,8 +364,8 @@ public final class FileLoad implements InitialData {
         }
     }
 
-    private StreamApplier applier(CommandBatch batch, CommandReader reader, int db) {
-        return new StreamApplier(batch, executor, (offset, isSynced) -> {}, bytesBefore + reader.position(), db);
+    private CommandApplier applier(CommandBatch batch, CommandReader reader, int db) {
+        return new CommandApplier(batch, executor, (offset, isSynced) -> {}, bytesBefore + reader.position(), db);
     }
 
     /** Counts a failed command, or rejects the file. */

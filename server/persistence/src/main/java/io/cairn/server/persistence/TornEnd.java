@@ -1,6 +1,6 @@
 package io.cairn.server.persistence;
 
-import io.cairn.engine.replay.LogCommands;
+import io.cairn.engine.replay.WalCommands;
 import io.cairn.engine.resp.ProtocolException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -43,7 +43,7 @@ final class TornEnd {
     }
 
     private static boolean isCommand(Path file, long position) throws IOException {
-        try (LogCommands reader = new LogCommands(new FileInput(file, position))) {
+        try (WalCommands reader = new WalCommands(new FileInput(file, position))) {
             return reader.next() != null;
         } catch (ProtocolException e) {
             return false;

@@ -12,8 +12,8 @@ import io.cairn.server.command.Reply;
 import io.cairn.server.command.functions.FunctionEngine;
 import io.cairn.server.execution.CommandRunner;
 import io.cairn.server.execution.Policy;
+import io.cairn.server.execution.ReplayExecutor;
 import io.cairn.server.execution.ScriptCalls;
-import io.cairn.server.execution.StreamExecutor;
 import io.cairn.server.pubsub.Broker;
 import io.cairn.server.script.ScriptCommands;
 import io.cairn.server.script.Scripts;
@@ -63,7 +63,7 @@ public final class FileCommands {
 
     /** An executor that replays a WAL or a replication stream as a replica does. Published messages are discarded. */
     public static CommandExecutor ofLog() {
-        StreamExecutor executor = new StreamExecutor(
+        ReplayExecutor executor = new ReplayExecutor(
                 new CommandTable(ReplicatedCommands.replayed(new Broker(), FunctionEngine.TRUSTING, new Succession())),
                 new Counters(Clock.SYSTEM));
         executor.skipErrors(true);
@@ -115,7 +115,7 @@ public final class FileCommands {
         }
         CommandTable table = new CommandTable(commands);
         tableRef.set(table);
-        return new StreamExecutor(table, counters, Session.unconnected());
+        return new ReplayExecutor(table, counters, Session.unconnected());
     }
 
     /** Applies no restrictions, because the server that wrote the file has already checked the commands. */

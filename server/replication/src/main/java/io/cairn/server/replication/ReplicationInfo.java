@@ -15,8 +15,8 @@ import io.cairn.server.config.Directives;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.replication.check.ReplicaChecks;
-import io.cairn.wal.LogIdentity;
 import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -96,7 +96,7 @@ final class ReplicationInfo {
             fields.add("diverged_reason", differs.reason());
         }
         replicas(fields);
-        LogIdentity identity = engine.identity();
+        WalIdentity identity = engine.identity();
         String previous = identity.previousId();
         fields.add("master_failover_state", failover.state().infoName());
         fields.add("master_replid", identity.id());

@@ -257,7 +257,7 @@ public final class ClusterCommands {
             throw new CommandException("ERR Invalid slot or number of keys");
         }
         long expected = Math.min(max, call.batch().whole().keysInSlot((int) slot));
-        call.batch().wants().expectRows(expected);
+        call.batch().needs().expectRows(expected);
         Parts found = call.parts(expected);
         try (KeyWalk keys = KeyWalk.ofSlot(call.batch(), (int) slot)) {
             keys.seekToFirst();
@@ -364,7 +364,7 @@ public final class ClusterCommands {
      */
     private Reply migrate(Call call, int slot, String node) {
         if (call.batch().isOpen()) {
-            call.batch().wants().requireExclusive(); // Inside a transaction, other batches may be waiting for this one.
+            call.batch().needs().requireExclusive(); // Inside a transaction, other batches may be waiting for this one.
             return ok(control -> control.migrate(slot, node));
         }
         control().migrate(slot, node);

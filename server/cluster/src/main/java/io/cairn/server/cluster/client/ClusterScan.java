@@ -122,7 +122,7 @@ final class ClusterScan {
         while (only == NO_SLOT && end < Topology.SLOTS && Objects.equals(topology.owner(end), owner)) {
             end++;
         }
-        batch.wants().expectRows(Math.min(count, batch.whole().keys(0)));
+        batch.needs().expectRows(Math.min(count, batch.whole().keys(0)));
         byte[] after = number == 0 ? null : caller.recallCursor(0, number);
         Parts found = call.parts(0);
         try (KeyWalk keys = KeyWalk.ofDatabase(batch, 0, new byte[0])) {

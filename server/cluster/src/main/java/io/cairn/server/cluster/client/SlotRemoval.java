@@ -97,7 +97,7 @@ public final class SlotRemoval {
             batch.whole().dropSlots(slots);
             return Reply.OK;
         }
-        batch.wants()
+        batch.needs()
                 .expectRows(slots.stream()
                         .mapToLong(slot -> batch.whole().keysInSlot(slot))
                         .sum());

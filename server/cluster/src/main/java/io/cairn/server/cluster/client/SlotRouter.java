@@ -375,7 +375,7 @@ public final class SlotRouter implements ClusterRouting {
         private void count(byte[] key) {
             try {
                 if (check == ExistenceCheck.EXACT) {
-                    batch.wants().require(0, key);
+                    batch.needs().require(0, key);
                 }
                 byte[] row = batch.readStored(0, key);
                 long due = row == null ? MetaRow.NO_EXPIRY : MetaRow.expireAtMillis(row);

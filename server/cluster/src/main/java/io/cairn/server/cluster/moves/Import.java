@@ -1,6 +1,6 @@
 package io.cairn.server.cluster.moves;
 
-import io.cairn.engine.replay.StreamPrefetcher;
+import io.cairn.engine.replay.CommandPrefetcher;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.moves.SlotMove.State;
@@ -52,7 +52,7 @@ final class Import {
     private final Safety safety;
     private final RequestDecoder decoder = RequestDecoder.ofStream();
     private final ByteBuffer input = ByteBuffer.allocate(INPUT_BYTES);
-    private final StreamPrefetcher prefetcher;
+    private final CommandPrefetcher prefetcher;
     private long position; // The number of bytes decoded.
     private int db;
     private volatile long askedMillis; // When the takeover was requested.

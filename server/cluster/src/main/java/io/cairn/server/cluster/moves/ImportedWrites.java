@@ -5,7 +5,7 @@ import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.engine.replay.StreamPrefetcher;
+import io.cairn.engine.replay.CommandPrefetcher;
 import io.cairn.server.acl.Denial;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.CommandTable;
@@ -55,8 +55,8 @@ final class ImportedWrites {
     }
 
     /** Creates a prefetcher for the commands of one import, whose undecoded bytes {@code upcoming} returns. */
-    StreamPrefetcher newPrefetcher(Supplier<ByteBuffer> upcoming) {
-        return new StreamPrefetcher(context, executor, upcoming);
+    CommandPrefetcher newPrefetcher(Supplier<ByteBuffer> upcoming) {
+        return new CommandPrefetcher(context, executor, upcoming);
     }
 
     /**
@@ -85,7 +85,7 @@ final class ImportedWrites {
         executor.execute(batch, db, args);
         batch.passOn(db, args);
         batch.endUnit();
-        if (++commands >= COMMANDS_PER_COMMIT || batch.wants().isFull()) {
+        if (++commands >= COMMANDS_PER_COMMIT || batch.needs().isFull()) {
             commit();
         }
     }

@@ -2,7 +2,7 @@ package io.cairn.server.cluster.moves;
 
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.batch.SlotControlRecord;
-import io.cairn.engine.replay.LogCommands;
+import io.cairn.engine.replay.WalCommands;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
@@ -30,13 +30,13 @@ final class SlotChanges implements Closeable {
     private static final Set<String> OF_ONE_WORD = Set.of("nomkstream", "acked", "keepref", "delref");
     private static final int IDMP_ARGUMENTS = 3;
 
-    private final LogCommands commands;
+    private final WalCommands commands;
     private final Pin pin;
     private final BitSet slots;
     private final CommandTable table;
     private final boolean knowsProducers;
 
-    private SlotChanges(LogCommands commands, Pin pin, BitSet slots, CommandTable table, boolean knowsProducers) {
+    private SlotChanges(WalCommands commands, Pin pin, BitSet slots, CommandTable table, boolean knowsProducers) {
         this.commands = commands;
         this.pin = pin;
         this.slots = slots;
@@ -53,7 +53,7 @@ final class SlotChanges implements Closeable {
             throws IOException {
         Pin pin = wal.pin(position, false);
         try {
-            return new SlotChanges(LogCommands.of(wal.reader(position)), pin, slots, table, knowsProducers);
+            return new SlotChanges(WalCommands.of(wal.reader(position)), pin, slots, table, knowsProducers);
         } catch (IOException | RuntimeException e) {
             pin.close();
             throw e;

@@ -218,7 +218,7 @@ final class Search {
     private List<Found> find(byte[] stored) {
         Area area = new Area(Objects.requireNonNull(center), Objects.requireNonNull(shape));
         List<Found> found = new ArrayList<>();
-        HeapReservation reservation = call.batch().wants().gather(0);
+        HeapReservation reservation = call.batch().needs().gather(0);
         for (GeoCell cell : area.cells()) {
             if (!collect(stored, area, cell, found, reservation)) {
                 break;

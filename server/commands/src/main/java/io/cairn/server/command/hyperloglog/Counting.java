@@ -127,7 +127,7 @@ final class Counting {
 
     /** The maximum of each register over all keys starting at argument {@code first}. */
     private static Registers union(Call call, int first) {
-        call.batch().wants().expectRows((long) ROWS_PER_MERGE * (call.count() - first));
+        call.batch().needs().expectRows((long) ROWS_PER_MERGE * (call.count() - first));
         Registers union = new Registers();
         for (int at = first; at < call.count(); at++) {
             byte[] row = call.batch().read(call.db(), call.arg(at));

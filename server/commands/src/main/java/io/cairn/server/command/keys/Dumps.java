@@ -88,7 +88,7 @@ final class Dumps {
             if (!call.batch().mayWaitForDisk()) {
                 throw WouldBlockException.INSTANCE;
             }
-            call.batch().wants().requireHeap(COPIES * bytes(call.batch(), row));
+            call.batch().needs().requireHeap(COPIES * bytes(call.batch(), row));
             payload = Payload.of(call.batch(), row);
         }
         return payload.toArray();
@@ -200,7 +200,7 @@ final class Dumps {
         if ((payload[0] & 0xFF) > LAST_PORTABLE_TYPE) {
             return encode(call, row);
         }
-        call.batch().wants().requireHeap(payload.length);
+        call.batch().needs().requireHeap(payload.length);
         byte[] copy = payload.clone();
         ByteBuffer relabeled = ByteBuffer.wrap(copy).order(ByteOrder.LITTLE_ENDIAN);
         relabeled.putShort(footer, PORTABLE_VERSION);

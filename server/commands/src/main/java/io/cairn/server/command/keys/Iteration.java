@@ -44,7 +44,7 @@ final class Iteration {
     static Reply keys(Call call) {
         CommandBatch batch = call.batch();
         Glob glob = new Glob(call.arg(1));
-        HeapReservation heap = batch.wants().gather(0);
+        HeapReservation heap = batch.needs().gather(0);
         List<byte[]> found = new ArrayList<>();
         Map<ByteBuffer, Boolean> changed = new HashMap<>(); // whether the key exists now
         KeyChanges.Visitor note = (key, row) -> {
@@ -88,7 +88,7 @@ final class Iteration {
         long cursorNumber = ElementScan.cursor(call, 1);
         Scan scan = parse(call);
         call.batch()
-                .wants()
+                .needs()
                 .expectRows(Math.min(scan.count(), call.batch().whole().keys(call.db())));
         Caller caller = call.caller();
         byte[] after = cursorNumber == 0 || caller == null ? null : caller.recallCursor(call.db(), cursorNumber);
@@ -154,7 +154,7 @@ final class Iteration {
     /** Returns the first unexpired key. This is the fallback when nearly all keys are expired or deleted. */
     private static Reply firstAlive(Call call) {
         CommandBatch batch = call.batch();
-        batch.wants().expectRows(batch.whole().keys(call.db()));
+        batch.needs().expectRows(batch.whole().keys(call.db()));
         try (KeyWalk keys = KeyWalk.ofDatabase(batch, call.db(), new byte[0])) {
             for (keys.seekToFirst(); keys.valid(); keys.next()) {
                 if (isAlive(batch, keys.value())) {

@@ -65,7 +65,7 @@ final class Sort implements SortPattern.Values {
 
     private Sort(Call call) {
         this.call = call;
-        this.reservation = call.batch().wants().gather(0);
+        this.reservation = call.batch().needs().gather(0);
     }
 
     static Reply sort(Call call) {
@@ -156,7 +156,7 @@ final class Sort implements SortPattern.Values {
         int start = (int) Math.min(Math.max(limitStart, 0), size);
         int end = (int) Math.min(limitCount < 0 ? size : limitCount, size - start) + start;
         long read = sorts ? size : end - start;
-        call.batch().wants().expectRows(read * (1L + gets.size()));
+        call.batch().needs().expectRows(read * (1L + gets.size()));
         List<byte[]> elements = List.of();
         if (row != null && (sorts || start < end)) {
             elements = sorts ? sorted(elements(type, row, 0, size), start, end) : elements(type, row, start, end);
@@ -180,7 +180,7 @@ final class Sort implements SortPattern.Values {
      */
     @Override
     public byte @Nullable [] row(byte[] key) {
-        call.batch().wants().require(call.db(), key);
+        call.batch().needs().require(call.db(), key);
         return store == null ? call.batch().read(call.db(), key) : call.source(key);
     }
 

@@ -78,11 +78,11 @@ final class SetAlgebra {
     }
 
     private static MemberSet newResult(Call call) {
-        return new MemberSet(call.batch().wants().gather(0));
+        return new MemberSet(call.batch().needs().gather(0));
     }
 
     private static MemberSet newResultToStore(Call call) {
-        return new MemberSet(call.batch().wants().gather(0));
+        return new MemberSet(call.batch().needs().gather(0));
     }
 
     private static Reply reply(MemberSet members) {

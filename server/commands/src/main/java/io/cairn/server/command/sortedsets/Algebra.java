@@ -169,7 +169,7 @@ final class Algebra {
 
     private static Reply reply(Call call, String command, Operation operation) {
         Inputs inputs = new Inputs(call, command, 1, operation, false, false);
-        List<Scored> result = result(inputs, operation, call.batch().wants().gather(inputs.maxSize(operation)));
+        List<Scored> result = result(inputs, operation, call.batch().needs().gather(inputs.maxSize(operation)));
         result.sort(Scored::compare);
         SortedSetCalls.Members members = new SortedSetCalls.Members(call, inputs.withScores, call.isResp3());
         result.forEach(members::add);
@@ -178,7 +178,7 @@ final class Algebra {
 
     private static Reply store(Call call, String command, Operation operation) {
         Inputs inputs = new Inputs(call, command, 2, operation, true, false);
-        HeapReservation reservation = call.batch().wants().gather(inputs.maxSize(operation));
+        HeapReservation reservation = call.batch().needs().gather(inputs.maxSize(operation));
         List<Scored> result = result(inputs, operation, reservation);
         boolean replaces = inputs.counts && call.batch().writeHead(call.db(), call.arg(1)) != null;
         Reply stored = RangeCommands.store(call, command, call.arg(1), result);

@@ -117,7 +117,7 @@ final class Pops {
     }
 
     static List<Scored> remove(Call call, byte[] key, byte[] row, boolean highest, long count) {
-        call.batch().wants().requireHeapForChunks(Math.min(count, SortedSets.size(row)));
+        call.batch().needs().requireHeapForChunks(Math.min(count, SortedSets.size(row)));
         if (count >= SortedSets.size(row)) {
             List<Scored> all = all(call, row, highest);
             call.batch().set(call.db(), key, null);

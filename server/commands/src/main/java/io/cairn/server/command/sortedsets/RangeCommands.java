@@ -149,7 +149,7 @@ final class RangeCommands {
         byte[] row = Call.require(call.source(call.arg(2)), ValueType.ZSET);
         List<Scored> members = new ArrayList<>();
         if (row != null) {
-            HeapReservation reservation = call.batch().wants().gather(0);
+            HeapReservation reservation = call.batch().needs().gather(0);
             options.emit(call, row, member -> {
                 reservation.add(member.end() - member.start());
                 members.add(member);

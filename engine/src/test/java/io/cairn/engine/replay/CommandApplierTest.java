@@ -15,7 +15,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.wal.LogIdentity;
+import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -24,14 +24,14 @@ import java.util.function.ObjIntConsumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class StreamApplierTest {
+class CommandApplierTest {
     private final EngineContext context = new EngineContext(Clock.SYSTEM);
     private final Keyspace keyspace =
-            new Keyspace(new MemoryRowStore(), null, AppliedState.empty(LogIdentity.of("a".repeat(40)), 4, 100, -1));
+            new Keyspace(new MemoryRowStore(), null, AppliedState.empty(WalIdentity.of("a".repeat(40)), 4, 100, -1));
     private final CommandBatch batch = new CommandBatch(context, true);
     private final List<Long> acknowledged = new ArrayList<>();
     private final List<String> executed = new ArrayList<>();
-    private StreamApplier applier = applier();
+    private CommandApplier applier = applier();
 
     /** Knows SET key value and FLUSHALL. */
     private final class Executor implements CommandExecutor {
@@ -61,8 +61,8 @@ class StreamApplierTest {
         }
     }
 
-    private StreamApplier applier() {
-        return new StreamApplier(batch, new Executor(), (offset, isSynced) -> acknowledged.add(offset), 100, 0);
+    private CommandApplier applier() {
+        return new CommandApplier(batch, new Executor(), (offset, isSynced) -> acknowledged.add(offset), 100, 0);
     }
 
     @BeforeEach

@@ -7,10 +7,10 @@ import io.cairn.engine.resp.ProtocolException;
  *
  * <p><i>Immutable.</i>
  */
-public final class StreamCutException extends ProtocolException {
+public final class TruncatedInputException extends ProtocolException {
     private static final long serialVersionUID = 1;
 
-    StreamCutException() {
+    TruncatedInputException() {
         super("the log ends within a command or a transaction");
     }
 }

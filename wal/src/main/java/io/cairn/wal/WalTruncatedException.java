@@ -7,7 +7,7 @@ import java.io.IOException;
  *
  * <p><i>Immutable.</i>
  */
-public final class LogTruncatedException extends IOException {
+public final class WalTruncatedException extends IOException {
     private static final long serialVersionUID = 1L;
 
     private final long requested;
@@ -19,7 +19,7 @@ public final class LogTruncatedException extends IOException {
      * @param requested the requested position
      * @param start the oldest retained position
      */
-    public LogTruncatedException(long requested, long start) {
+    public WalTruncatedException(long requested, long start) {
         super("Position " + requested + " is no longer in the WAL, which starts at " + start);
         this.requested = requested;
         this.start = start;

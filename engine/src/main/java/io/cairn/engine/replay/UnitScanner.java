@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public final class StreamScanner {
+public final class UnitScanner {
     private static final int WORD_BYTES = 10; // fits the longest control command and any database index
 
     private final RequestDecoder decoder = RequestDecoder.ofStream(WORD_BYTES);
@@ -22,12 +22,12 @@ public final class StreamScanner {
     private int unitEnd;
 
     /** Starts at a unit boundary with {@code db} selected (-1 for none). */
-    public StreamScanner(int db) {
+    public UnitScanner(int db) {
         this(db, false);
     }
 
     /** @param stopsAtMessages whether a scan stops {@linkplain #isAtMessage at a message} instead of rejecting it */
-    public StreamScanner(int db, boolean stopsAtMessages) {
+    public UnitScanner(int db, boolean stopsAtMessages) {
         this.stopsAtMessages = stopsAtMessages;
         this.db = db;
         this.unitDb = db;

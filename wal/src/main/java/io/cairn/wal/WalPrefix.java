@@ -8,8 +8,8 @@ import java.io.IOException;
  *
  * <p><i>Immutable.</i>
  */
-final class LogPrefix {
-    private LogPrefix() {}
+final class WalPrefix {
+    private WalPrefix() {}
 
     /** Copies and syncs the files. The caller must sync the directory {@code to}. */
     static void copy(Directory from, Segment[] segments, long end, int dbAtEnd, Directory to) throws IOException {
@@ -29,15 +29,15 @@ final class LogPrefix {
     private static void copyPart(Directory from, Segment segment, long end, int dbAtEnd, Directory to)
             throws IOException {
         long base = segment.base();
-        try (LogFile bytes = from.openRead(SideFormat.logName(base));
-                LogFile copy = to.create(SideFormat.logName(base))) {
+        try (WalFile bytes = from.openRead(SideFormat.logName(base));
+                WalFile copy = to.create(SideFormat.logName(base))) {
             bytes.copyTo(copy, 0, end - base);
             copy.sync();
             copyEntries(from, segment, end, dbAtEnd, to, bytes);
         }
     }
 
-    private static void copyEntries(Directory from, Segment segment, long end, int dbAtEnd, Directory to, LogFile bytes)
+    private static void copyEntries(Directory from, Segment segment, long end, int dbAtEnd, Directory to, WalFile bytes)
             throws IOException {
         long base = segment.base();
         long entries = segment.entries();
@@ -55,8 +55,8 @@ final class LogPrefix {
                 millis = search.millis();
             }
         }
-        try (LogFile side = from.openRead(SideFormat.sideName(base));
-                LogFile copy = to.create(SideFormat.sideName(base))) {
+        try (WalFile side = from.openRead(SideFormat.sideName(base));
+                WalFile copy = to.create(SideFormat.sideName(base))) {
             long length = SideFormat.SLOT * (completeRecords + 1);
             side.copyTo(copy, 0, length);
             if (completeEnd < end) { // the copy ends in the middle of a record

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param id replication id
  * @param formers ids of the histories that this one continues, newest first; their ends are non-increasing
  */
-public record LogIdentity(String id, List<Former> formers) {
+public record WalIdentity(String id, List<Former> formers) {
     static final int MAX_ID_BYTES = 64;
 
     /**
@@ -38,7 +38,7 @@ public record LogIdentity(String id, List<Former> formers) {
     }
 
     /** Checks that the ids are short printable ASCII and that the ends are non-increasing. */
-    public LogIdentity {
+    public WalIdentity {
         check(id);
         formers = List.copyOf(formers);
         long next = Long.MAX_VALUE;
@@ -52,19 +52,19 @@ public record LogIdentity(String id, List<Former> formers) {
     }
 
     /** The identity of a new history without former ids. */
-    public static LogIdentity of(String id) {
-        return new LogIdentity(id, List.of());
+    public static WalIdentity of(String id) {
+        return new WalIdentity(id, List.of());
     }
 
     /** The identity of a history {@code nextId} that continues this one after {@code end}. */
-    public LogIdentity continuedAs(String nextId, long end) {
+    public WalIdentity continuedAs(String nextId, long end) {
         List<Former> all = new ArrayList<>(formers.size() + 1);
         all.add(new Former(id, end));
         for (Former former : formers) {
             all.add(new Former(former.id(), Math.min(former.end(), end)));
         }
         all.removeIf(former -> former.id().equals(nextId)); // happens when a replica returns to its former primary
-        return new LogIdentity(nextId, all);
+        return new WalIdentity(nextId, all);
     }
 
     /**
@@ -72,7 +72,7 @@ public record LogIdentity(String id, List<Former> formers) {
      * keep their ends, because they also cover the bytes still to be received. Ids that the primary does not know are
      * capped at {@code end}, because it is unknown how far they would have matched.
      */
-    public LogIdentity followedBy(LogIdentity primary, long end) {
+    public WalIdentity followedBy(WalIdentity primary, long end) {
         List<Former> all = new ArrayList<>(primary.formers());
         for (Former former : continuedAs(primary.id(), end).formers()) {
             if (primary.endOf(former.id()) < 0) {
@@ -80,12 +80,12 @@ public record LogIdentity(String id, List<Former> formers) {
             }
         }
         all.sort(Comparator.comparingLong(Former::end).reversed());
-        return new LogIdentity(primary.id(), all);
+        return new WalIdentity(primary.id(), all);
     }
 
     /** The identity of a WAL that was truncated at {@code end}. Further bytes must be appended under a new id. */
-    public LogIdentity cutAt(long end) {
-        return new LogIdentity(
+    public WalIdentity cutAt(long end) {
+        return new WalIdentity(
                 id,
                 formers.stream()
                         .map(former -> new Former(former.id(), Math.min(former.end(), end)))
@@ -93,15 +93,15 @@ public record LogIdentity(String id, List<Former> formers) {
     }
 
     /** Returns a copy without the former ids that end before {@code start}. */
-    public LogIdentity reachingTo(long start) {
-        return new LogIdentity(
+    public WalIdentity reachingTo(long start) {
+        return new WalIdentity(
                 id, formers.stream().filter(former -> former.end() >= start).toList());
     }
 
     /**
      * The last position up to which the ids prove this history and another to be identical, or -1 if they share no id.
      */
-    public long commonEnd(LogIdentity other) {
+    public long commonEnd(WalIdentity other) {
         long common = Math.min(endOf(id), other.endOf(id));
         for (Former former : formers) {
             common = Math.max(common, Math.min(former.end(), other.endOf(former.id())));

@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-class LogBufferTest {
+class WalBufferTest {
     private static final int LARGE = 1 << 20;
 
-    private final LogBuffer buffer = new LogBuffer(false);
+    private final WalBuffer buffer = new WalBuffer(false);
 
-    private static byte[] bytes(LogBuffer of) {
+    private static byte[] bytes(WalBuffer of) {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         for (ByteBuffer part : of.parts()) {
             all.write(part.array(), part.arrayOffset() + part.position(), part.remaining());
@@ -76,7 +76,7 @@ class LogBufferTest {
 
     @Test
     void anEventLoopKeepsTheCapacityOfAFullBatch() {
-        LogBuffer ofLoop = new LogBuffer(true);
+        WalBuffer ofLoop = new WalBuffer(true);
         while (ofLoop.size() < BatchNeeds.SMALL_BYTES) {
             ofLoop.append(new byte[][] {new byte[1000]});
         }

@@ -15,7 +15,7 @@ import java.util.List;
  * @param db the database that the stream has selected there, or -1 for none
  * @param unchangedTo the offset up to which the tail changes no data
  */
-public record LogTail(long position, int db, long unchangedTo) {
+public record WalTail(long position, int db, long unchangedTo) {
     /** Receives the clients' writes in WAL order. */
     public interface Changes {
         /** Receives the commands of one atomic unit, each with its database. */
@@ -30,7 +30,7 @@ public record LogTail(long position, int db, long unchangedTo) {
      *
      * @throws ProtocolException if the WAL contains something that is not a command
      */
-    public static LogTail read(Wal wal, long position, Changes changes) throws IOException {
+    public static WalTail read(Wal wal, long position, Changes changes) throws IOException {
         long reached = wal.boundaryBefore(position);
         int db = wal.streamDbAt(reached);
         int dbReached = db;
@@ -39,7 +39,7 @@ public record LogTail(long position, int db, long unchangedTo) {
         long unchangedTo = -1;
         long unitStart = reached;
         List<Change> unit = new ArrayList<>();
-        try (LogCommands commands = LogCommands.of(wal.reader(reached))) {
+        try (WalCommands commands = WalCommands.of(wal.reader(reached))) {
             for (byte[][] args = commands.next(); args != null; args = commands.next()) {
                 ControlCommand verb = ControlCommand.of(args);
                 switch (verb) {
@@ -70,7 +70,7 @@ public record LogTail(long position, int db, long unchangedTo) {
                 unit.clear();
                 unitStart = commands.position();
             }
-            return new LogTail(reached, dbReached, unchangedTo < 0 ? commands.position() : unchangedTo);
+            return new WalTail(reached, dbReached, unchangedTo < 0 ? commands.position() : unchangedTo);
         }
     }
 }

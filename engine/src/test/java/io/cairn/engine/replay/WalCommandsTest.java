@@ -11,10 +11,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-class LogCommandsTest {
+class WalCommandsTest {
     private static final int VALUE_BYTES = 32 << 20;
 
-    private record Input(ByteBuffer bytes) implements StreamInput {
+    private record Input(ByteBuffer bytes) implements CommandInput {
         @Override
         public long position() {
             return bytes.position();
@@ -47,7 +47,7 @@ class LogCommandsTest {
                 .put(log.capacity() - 1, (byte) '\n')
                 .clear();
         var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
-        try (LogCommands commands = new LogCommands(new Input(log))) {
+        try (WalCommands commands = new WalCommands(new Input(log))) {
             long before = threads.getCurrentThreadAllocatedBytes();
             byte[][] args = commands.next();
             long allocated = threads.getCurrentThreadAllocatedBytes() - before;

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests the use of a prefix of a WAL as a separate WAL. */
-class LogPrefixTest {
+class WalPrefixTest {
     private static final String LONG = "x".repeat(60); // a segment each
 
     private final SimulatedDirectory directory = new SimulatedDirectory(1);
@@ -80,10 +80,10 @@ class LogPrefixTest {
 
     @Test
     void identityIsTruncatedToo() {
-        LogIdentity identity = LogIdentity.of("one").continuedAs("two", 500).continuedAs("three", 900);
+        WalIdentity identity = WalIdentity.of("one").continuedAs("two", 500).continuedAs("three", 900);
         assertEquals(
-                new LogIdentity(
-                        "three", List.of(new LogIdentity.Former("two", 700), new LogIdentity.Former("one", 500))),
+                new WalIdentity(
+                        "three", List.of(new WalIdentity.Former("two", 700), new WalIdentity.Former("one", 500))),
                 identity.cutAt(700));
     }
 
@@ -101,7 +101,7 @@ class LogPrefixTest {
         Wal wal = failed();
         directory.flipBit(SideFormat.logName(1060), 8 * 7);
         wal.copyTo(copied, wal.end(), 0, wal.identity());
-        assertThrows(CorruptLogException.class, () -> open(copied, "boot"));
+        assertThrows(CorruptWalException.class, () -> open(copied, "boot"));
     }
 
     private Wal failed() throws IOException {
@@ -114,7 +114,7 @@ class LogPrefixTest {
                 throw new IOException("Input/output error");
             }
         });
-        assertThrows(LogFailedException.class, wal::sync);
+        assertThrows(WalFailedException.class, wal::sync);
         directory.heal();
         return wal;
     }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class StreamScannerTest {
+class UnitScannerTest {
     /** A random stream, and which database is selected where each of its units ends. */
     private static final class Stream {
         final SplittableRandom random;
@@ -80,7 +80,7 @@ class StreamScannerTest {
             stream.unit();
         }
         byte[] all = stream.bytes.toByteArray();
-        StreamScanner scanner = new StreamScanner(-1);
+        UnitScanner scanner = new UnitScanner(-1);
         ByteBuffer buffer = ByteBuffer.wrap(all).limit(0);
         int most = 1 + random.nextInt(random.nextBoolean() ? 3 : 200);
         for (int at = 0; at < all.length; ) {
@@ -98,7 +98,7 @@ class StreamScannerTest {
     @Test
     void reportsMissingBytesOfALargeArgument() {
         byte[] begun = "*2\r\n$3\r\nSET\r\n$500\r\nabc".getBytes(US_ASCII);
-        StreamScanner scanner = new StreamScanner(0);
+        UnitScanner scanner = new UnitScanner(0);
         scanner.scan(ByteBuffer.wrap(begun));
         assertEquals(-1, scanner.unitEnd());
         assertEquals(497, scanner.minRemaining());
@@ -122,7 +122,7 @@ class StreamScannerTest {
             })
     void refusesMalformedInputAndKeepsTheLastUnitEnd(String damage) {
         byte[] bytes = ("*1\r\n$4\r\nPING\r\n" + damage).getBytes(US_ASCII);
-        StreamScanner scanner = new StreamScanner(0);
+        UnitScanner scanner = new UnitScanner(0);
         assertThrows(ProtocolException.class, () -> scanner.scan(ByteBuffer.wrap(bytes)));
         assertEquals(14, scanner.unitEnd());
         assertTrue(scanner.db() == 0);

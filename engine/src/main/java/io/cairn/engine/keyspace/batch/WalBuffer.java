@@ -15,7 +15,7 @@ import java.util.List;
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
-final class LogBuffer {
+final class WalBuffer {
     private static final int INITIAL = 16 << 10;
     private static final int KEPT_BY_WORKERS =
             (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 1024); // there are dozens of them
@@ -37,7 +37,7 @@ final class LogBuffer {
     private int referredBytes;
 
     /** An event loop keeps enough capacity for a full batch, because a pipeline fills one after another. */
-    LogBuffer(boolean isOnLoop) {
+    WalBuffer(boolean isOnLoop) {
         keptBytes = isOnLoop ? KEPT_BY_LOOPS : KEPT_BY_WORKERS;
     }
 

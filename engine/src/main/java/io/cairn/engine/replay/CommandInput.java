@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
  *
  * <p><i>Confined to the reading thread.</i>
  */
-public interface StreamInput extends Closeable {
+public interface CommandInput extends Closeable {
     /** Position of the next byte to read. */
     long position();
 

@@ -7,7 +7,7 @@ import java.io.IOException;
  *
  * <p><i>Immutable.</i>
  */
-public final class CorruptLogException extends IOException {
+public final class CorruptWalException extends IOException {
     private static final long serialVersionUID = 1L;
 
     private final String file;
@@ -21,7 +21,7 @@ public final class CorruptLogException extends IOException {
      * @param position WAL position up to which the data is valid, or -1 if unknown
      * @param reason what was found and what was expected
      */
-    public CorruptLogException(String file, long position, String reason) {
+    public CorruptWalException(String file, long position, String reason) {
         super("WAL is corrupt: " + reason + " (file=" + file + " position=" + position
                 + "). Nothing was changed. Restore the file from a backup, or start with an empty directory and"
                 + " replicate the data from another node, or copy the readable keys with cairn salvage DIR NEW");

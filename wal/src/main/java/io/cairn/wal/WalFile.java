@@ -13,7 +13,7 @@ import java.nio.channels.FileChannel;
  *
  * <p><i>Thread-safe.</i>
  */
-public interface LogFile extends Closeable {
+public interface WalFile extends Closeable {
     /** The name under which the file was opened. */
     String name();
 
@@ -58,7 +58,7 @@ public interface LogFile extends Closeable {
     }
 
     /** Copies the bytes [from, to) to the same offsets in {@code target}, which may be this file. */
-    default void copyTo(LogFile target, long from, long to) throws IOException {
+    default void copyTo(WalFile target, long from, long to) throws IOException {
         ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(1 << 20, to - from));
         for (long at = from; at < to; at += chunk.limit()) {
             chunk.clear().limit((int) Math.min(chunk.capacity(), to - at));

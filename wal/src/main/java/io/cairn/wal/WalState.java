@@ -38,11 +38,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Immutable.</i>
  */
-record LogState(Status status, SyncPolicy policy, long start, long durable, LogIdentity identity, String bootId) {
+record WalState(Status status, SyncPolicy policy, long start, long durable, WalIdentity identity, String bootId) {
     static final String FILE = "identity";
     static final String TEMPORARY = "identity.tmp";
 
-    private static final Logger LOG = LoggerFactory.getLogger(LogState.class);
+    private static final Logger LOG = LoggerFactory.getLogger(WalState.class);
     private static final String NO_BOOT = "";
 
     private static final int MAGIC = 0x43524E49;
@@ -63,7 +63,7 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
             this.code = code;
         }
 
-        private static Status of(int code) throws CorruptLogException {
+        private static Status of(int code) throws CorruptWalException {
             for (Status status : values()) {
                 if (status.code == code) {
                     return status;
@@ -81,7 +81,7 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
         };
     }
 
-    private static SyncPolicy policy(int code) throws CorruptLogException {
+    private static SyncPolicy policy(int code) throws CorruptWalException {
         return switch (code) {
             case 0 -> SyncPolicy.ALWAYS;
             case 1 -> SyncPolicy.EVERYSEC;
@@ -91,7 +91,7 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
     }
 
     /** Reads the file, or returns null if it does not exist. */
-    static @Nullable LogState read(Directory directory) throws IOException {
+    static @Nullable WalState read(Directory directory) throws IOException {
         if (!directory.list().contains(FILE)) {
             return null;
         }
@@ -100,7 +100,7 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
 
     private static ByteBuffer content(Directory directory) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(directory.size(FILE)));
-        try (LogFile file = directory.openRead(FILE)) {
+        try (WalFile file = directory.openRead(FILE)) {
             file.readFully(bytes, 0);
         }
         return bytes.flip();
@@ -118,9 +118,9 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
      * Clears the recorded boot id, so that the next start does not rely on the page cache. After a failed sync the
      * kernel may drop the unwritten pages even without a reboot.
      */
-    static void distrustPageCache(Directory in, SyncPolicy policy, long start, long durable, LogIdentity identity) {
+    static void distrustPageCache(Directory in, SyncPolicy policy, long start, long durable, WalIdentity identity) {
         try {
-            new LogState(Status.OPEN, policy, start, durable, identity, NO_BOOT).write(in);
+            new WalState(Status.OPEN, policy, start, durable, identity, NO_BOOT).write(in);
         } catch (IOException e) {
             LOG.warn("cannot record the failure in the WAL's metadata file reason={}", e.toString());
         }
@@ -134,7 +134,7 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
 
     /** The first phase of {@link #write}. If it fails, the old file remains in effect. */
     void prepare(Directory directory) throws IOException {
-        try (LogFile file = directory.create(TEMPORARY)) {
+        try (WalFile file = directory.create(TEMPORARY)) {
             file.write(encode(), 0);
             file.sync();
         }
@@ -154,21 +154,21 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
         put(bytes, identity.id());
         put(bytes, bootId);
         bytes.putInt(formers);
-        for (LogIdentity.Former former : identity.formers()) {
+        for (WalIdentity.Former former : identity.formers()) {
             put(bytes.putLong(former.end()), former.id());
         }
         bytes.putInt(checksum(bytes, bytes.position()));
         return bytes.flip();
     }
 
-    static LogState parse(ByteBuffer bytes) throws IOException {
+    static WalState parse(ByteBuffer bytes) throws IOException {
         int length = bytes.limit();
         if (length < FIXED + CHECKSUM || bytes.getInt() != MAGIC) {
             throw corrupt("header is missing or has a bad magic number");
         }
         int version = Byte.toUnsignedInt(bytes.get());
         if (version > VERSION) {
-            throw new LogTooNewException(FILE, version, VERSION);
+            throw new WalTooNewException(FILE, version, VERSION);
         }
         if (version < 1 || bytes.getInt(length - CHECKSUM) != checksum(bytes, length - CHECKSUM)) {
             throw corrupt("invalid version or checksum mismatch, version=" + version);
@@ -179,36 +179,36 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
             bytes.get();
             long start = bytes.getLong();
             long durable = bytes.getLong();
-            LogIdentity identity;
+            WalIdentity identity;
             String bootId;
             if (version == 1) {
                 long previousEnd = bytes.getLong();
                 String id = readString(bytes);
                 String previous = readString(bytes);
                 identity = previous.isEmpty()
-                        ? LogIdentity.of(id)
-                        : LogIdentity.of(previous).continuedAs(id, previousEnd);
+                        ? WalIdentity.of(id)
+                        : WalIdentity.of(previous).continuedAs(id, previousEnd);
                 bootId = readString(bytes);
             } else {
                 String id = readString(bytes);
                 bootId = readString(bytes);
-                identity = new LogIdentity(id, formers(bytes));
+                identity = new WalIdentity(id, formers(bytes));
             }
             if (bytes.position() != length - CHECKSUM || start < 0 || durable < 0) {
                 throw corrupt("fields are inconsistent");
             }
             // Data before the start is not needed, so it can be treated as durable.
-            return new LogState(status, policy, start, Math.max(start, durable), identity, bootId);
+            return new WalState(status, policy, start, Math.max(start, durable), identity, bootId);
         } catch (IllegalArgumentException | BufferUnderflowException e) {
             throw corrupt("field out of range: " + e.getMessage());
         }
     }
 
-    private static List<LogIdentity.Former> formers(ByteBuffer bytes) {
-        List<LogIdentity.Former> formers = new ArrayList<>();
+    private static List<WalIdentity.Former> formers(ByteBuffer bytes) {
+        List<WalIdentity.Former> formers = new ArrayList<>();
         for (int left = bytes.getInt(); left > 0; left--) {
             long end = bytes.getLong();
-            formers.add(new LogIdentity.Former(readString(bytes), end));
+            formers.add(new WalIdentity.Former(readString(bytes), end));
         }
         return formers;
     }
@@ -233,7 +233,7 @@ record LogState(Status status, SyncPolicy policy, long start, long durable, LogI
         return (int) crc.getValue();
     }
 
-    private static CorruptLogException corrupt(String reason) {
-        return new CorruptLogException(FILE, -1, reason);
+    private static CorruptWalException corrupt(String reason) {
+        return new CorruptWalException(FILE, -1, reason);
     }
 }

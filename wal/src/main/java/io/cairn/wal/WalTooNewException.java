@@ -7,7 +7,7 @@ import java.io.IOException;
  *
  * <p><i>Immutable.</i>
  */
-public final class LogTooNewException extends IOException {
+public final class WalTooNewException extends IOException {
     private static final long serialVersionUID = 1L;
 
     /**
@@ -17,7 +17,7 @@ public final class LogTooNewException extends IOException {
      * @param found the file's format version
      * @param supported the newest supported version
      */
-    public LogTooNewException(String file, long found, int supported) {
+    public WalTooNewException(String file, long found, int supported) {
         super("WAL file " + file + " has format version " + found + ", but the newest supported version is " + supported
                 + ". Nothing was changed. Start the release that wrote it, or a later one. If there is none, the"
                 + " file is corrupt: copy the readable keys with cairn salvage DIR NEW");

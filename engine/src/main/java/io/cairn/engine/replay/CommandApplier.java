@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the owning thread.</i>
  */
-public final class StreamApplier {
+public final class CommandApplier {
     /** Handles commands that concern the replication link rather than the keyspace, and decides whether to continue. */
     public interface Control {
         /**
@@ -92,7 +92,7 @@ public final class StreamApplier {
     private final RequestDecoder decoder = RequestDecoder.ofStream();
     private final List<Queued> unit = new ArrayList<>();
 
-    private @Nullable StreamPrefetcher prefetcher;
+    private @Nullable CommandPrefetcher prefetcher;
     private int db;
     private int appliedDb;
     private boolean inMulti;
@@ -106,7 +106,7 @@ public final class StreamApplier {
     /**
      * Creates an applier for the batch's keyspace, which is at {@code position} with {@code db} selected (-1 for none).
      */
-    public StreamApplier(CommandBatch batch, CommandExecutor executor, Control control, long position, int db) {
+    public CommandApplier(CommandBatch batch, CommandExecutor executor, Control control, long position, int db) {
         this.batch = batch;
         this.executor = executor;
         this.control = control;
@@ -118,9 +118,9 @@ public final class StreamApplier {
         this.committed = position;
     }
 
-    /** Enables prefetching for the commands that follow those passed to {@link #take}; see {@link StreamPrefetcher}. */
+    /** Enables prefetching for the commands that follow those passed to {@link #take}; see {@link CommandPrefetcher}. */
     public void prefetchFrom(Supplier<ByteBuffer> upcoming) {
-        prefetcher = new StreamPrefetcher(batch.context(), executor, upcoming);
+        prefetcher = new CommandPrefetcher(batch.context(), executor, upcoming);
     }
 
     /** Returns the database that the stream has selected. */
@@ -137,7 +137,7 @@ public final class StreamApplier {
      * Consumes all complete commands in the buffer and commits the units that they complete. The remaining bytes, less
      * than a line, must be at the start of the next call's buffer.
      *
-     * @throws StreamEndedException if this stream may no longer change the keyspace
+     * @throws ReplayStoppedException if this stream may no longer change the keyspace
      * @throws ProtocolException if the bytes are not valid commands; earlier units are committed
      * @throws UnitFailedException if a unit cannot be executed; earlier units are committed
      */
@@ -170,7 +170,7 @@ public final class StreamApplier {
      * Accepts a command that ends at position {@code end}. Executes the unit if the command completes it, and commits
      * once enough work has accumulated.
      *
-     * @throws StreamEndedException if this stream may no longer change the keyspace
+     * @throws ReplayStoppedException if this stream may no longer change the keyspace
      * @throws UnitFailedException if the unit cannot be executed; earlier units are committed
      */
     public void take(byte[][] args, long end, long nowMillis) {
@@ -201,7 +201,7 @@ public final class StreamApplier {
                 control.checkMarkerReached(checkId);
             } else if (units >= UNITS_PER_COMMIT
                     || end - committed >= BYTES_PER_COMMIT
-                    || batch.wants().uncommittedBytes() >= CHANGED_BYTES_PER_COMMIT) {
+                    || batch.needs().uncommittedBytes() >= CHANGED_BYTES_PER_COMMIT) {
                 commit(nowMillis);
             }
         }
@@ -310,14 +310,14 @@ public final class StreamApplier {
     private void requireCurrent() {
         if (!control.isCurrent(committed)) {
             batch.abandon();
-            throw new StreamEndedException();
+            throw new ReplayStoppedException();
         }
         batch.mode().streaming(true);
     }
 
     private void execute(long end) {
         if (!batch.context().primary()) {
-            batch.wants().limitUnit(spareBytes());
+            batch.needs().limitUnit(spareBytes());
         }
         long diskReads = unit.size() > 1 ? DiskReads.ofThread().count() : 0;
         int prefetched = 1;
@@ -362,7 +362,7 @@ public final class StreamApplier {
 
     /** Loads the rows of the unit's next commands after one had to read from disk. Returns the index after them. */
     private int prefetchUnit(int from) {
-        int to = Math.min(unit.size(), from + StreamPrefetcher.MAX_COMMANDS);
+        int to = Math.min(unit.size(), from + CommandPrefetcher.MAX_COMMANDS);
         unitPrefetcher.loadAll(unit.subList(from, to).stream()
                 .map(command -> executor.dryRun(command.db(), command.args()))
                 .filter(Objects::nonNull)

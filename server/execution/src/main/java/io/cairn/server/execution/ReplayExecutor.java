@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class StreamExecutor implements CommandExecutor {
+public final class ReplayExecutor implements CommandExecutor {
     /** Commands that a primary propagates but that change no data: scripts are replicated by their effects. */
     private static final Set<String> WITHOUT_EFFECT = Set.of("script");
 
@@ -43,7 +43,7 @@ public final class StreamExecutor implements CommandExecutor {
     private volatile @Nullable AppliedCommands shown;
 
     /** Creates an executor for a stream of effects. */
-    public StreamExecutor(CommandTable table, Counters counters) {
+    public ReplayExecutor(CommandTable table, Counters counters) {
         this(table, counters, null);
     }
 
@@ -51,7 +51,7 @@ public final class StreamExecutor implements CommandExecutor {
      * Creates an executor for a stream that holds original client commands as well as effects. Scripts run in the
      * session {@code client}, and a command that would block fails.
      */
-    public StreamExecutor(CommandTable table, Counters counters, @Nullable Session client) {
+    public ReplayExecutor(CommandTable table, Counters counters, @Nullable Session client) {
         this.table = table;
         this.counters = counters;
         this.client = client;

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  *
  * <p><i>Confined to the thread that executes the stream.</i>
  */
-public final class StreamPrefetcher {
+public final class CommandPrefetcher {
     /** Enough to keep all threads busy, and few enough that their blocks stay in a small cache until they are used. */
     static final int MAX_COMMANDS = 256;
 
@@ -55,7 +55,7 @@ public final class StreamPrefetcher {
      *
      * @param upcoming returns the reader's buffer, positioned after the last decoded command; it is not modified
      */
-    public StreamPrefetcher(EngineContext context, CommandExecutor executor, Supplier<ByteBuffer> upcoming) {
+    public CommandPrefetcher(EngineContext context, CommandExecutor executor, Supplier<ByteBuffer> upcoming) {
         this.prefetcher = new RowPrefetcher(context);
         this.executor = executor;
         this.upcoming = upcoming;

@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Confined to the thread that opens the WAL.</i>
  */
-final class LogOpener {
-    private static final Logger logger = LoggerFactory.getLogger(LogOpener.class);
+final class WalOpener {
+    private static final Logger logger = LoggerFactory.getLogger(WalOpener.class);
 
     private final Directory directory;
     private final Closeable lock;
@@ -37,7 +37,7 @@ final class LogOpener {
     private final Supplier<String> newId;
     private final String bootId;
 
-    LogOpener(Directory directory, Closeable lock, WalOptions options, Supplier<String> newId) {
+    WalOpener(Directory directory, Closeable lock, WalOptions options, Supplier<String> newId) {
         this.directory = directory;
         this.lock = lock;
         this.options = options;
@@ -46,8 +46,8 @@ final class LogOpener {
     }
 
     Wal open(long basePosition, int baseDb, long nowMillis) throws IOException {
-        LogState state = LogState.read(directory);
-        boolean created = state == null || state.status() == LogState.Status.CREATING;
+        WalState state = WalState.read(directory);
+        boolean created = state == null || state.status() == WalState.Status.CREATING;
         if (state == null || created) {
             state = begin(state, basePosition);
         }
@@ -56,8 +56,8 @@ final class LogOpener {
         directory.sync();
         recovery.apply();
         List<Segment> segments = segments(recovery, baseDb, created ? nowMillis : 0);
-        LogIdentity identity = state.identity().reachingTo(recovery.start());
-        new LogState(LogState.Status.OPEN, options.policy(), recovery.start(), recovery.end(), identity, bootId)
+        WalIdentity identity = state.identity().reachingTo(recovery.start());
+        new WalState(WalState.Status.OPEN, options.policy(), recovery.start(), recovery.end(), identity, bootId)
                 .write(directory);
         RecoveryReport report =
                 new RecoveryReport(created, recovery.closedCleanly(), recovery.sameBoot(), recovery.end(), identity);
@@ -76,17 +76,17 @@ final class LogOpener {
         return new Wal(directory, lock, options, bootId, report, segments);
     }
 
-    private LogState begin(@Nullable LogState unfinished, long basePosition) throws IOException {
+    private WalState begin(@Nullable WalState unfinished, long basePosition) throws IOException {
         if (unfinished == null) {
             for (String name : directory.list()) {
                 if (SideFormat.baseOf(name) >= 0) {
-                    throw new CorruptLogException(LogState.FILE, -1, "segments exist but the identity file is missing");
+                    throw new CorruptWalException(WalState.FILE, -1, "segments exist but the identity file is missing");
                 }
             }
         }
-        LogIdentity identity = LogIdentity.of(newId.get());
-        LogState state =
-                new LogState(LogState.Status.CREATING, options.policy(), basePosition, basePosition, identity, bootId);
+        WalIdentity identity = WalIdentity.of(newId.get());
+        WalState state =
+                new WalState(WalState.Status.CREATING, options.policy(), basePosition, basePosition, identity, bootId);
         state.write(directory);
         return state;
     }
@@ -133,7 +133,7 @@ final class LogOpener {
      * Earlier footers are durable, because each was synced before the next was written.
      */
     private void rewriteFooter(SegmentScan scan) throws IOException {
-        try (LogFile side = directory.openWrite(SideFormat.sideName(scan.base()))) {
+        try (WalFile side = directory.openWrite(SideFormat.sideName(scan.base()))) {
             side.write(
                     SideFormat.footer(scan.base(), scan.end(), scan.entries()), SideFormat.SLOT * (scan.entries() + 1));
             side.sync();

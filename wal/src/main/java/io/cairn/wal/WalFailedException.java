@@ -7,11 +7,11 @@ import java.io.IOException;
  *
  * <p><i>Immutable.</i>
  */
-public final class LogFailedException extends IOException {
+public final class WalFailedException extends IOException {
     private static final long serialVersionUID = 1L;
 
     /** Wraps the first storage failure. */
-    public LogFailedException(IOException cause) {
+    public WalFailedException(IOException cause) {
         super("The WAL stopped accepting writes after a storage failure: " + cause.getMessage(), cause);
     }
 }

@@ -16,22 +16,22 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public final class LogCommands implements Closeable {
+public final class WalCommands implements Closeable {
     private static final int BUFFER_BYTES = 256 << 10;
 
-    private final StreamInput reader;
+    private final CommandInput reader;
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
     private final RequestDecoder decoder = RequestDecoder.ofStream();
 
     /** Starts at the reader's position, which must be the start of a command. Closing this object closes the reader. */
-    public LogCommands(StreamInput reader) {
+    public WalCommands(CommandInput reader) {
         this.reader = reader;
     }
 
     /** Creates a reader of the node's own WAL. */
-    public static LogCommands of(WalReader reader) {
+    public static WalCommands of(WalReader reader) {
 
-        return new LogCommands(new StreamInput() {
+        return new WalCommands(new CommandInput() {
             @Override
             public long position() {
                 return reader.position();
@@ -76,12 +76,12 @@ public final class LogCommands implements Closeable {
                 return args;
             }
             if (decoder.missingBytes() > reader.available()) {
-                throw new StreamCutException();
+                throw new TruncatedInputException();
             }
             decoder.expectAll();
             if (!fill()) {
                 if (decoder.isWithinRequest()) {
-                    throw new StreamCutException();
+                    throw new TruncatedInputException();
                 }
                 return null;
             }
@@ -108,7 +108,7 @@ public final class LogCommands implements Closeable {
                 return true;
             }
         }
-        throw new StreamCutException();
+        throw new TruncatedInputException();
     }
 
     private boolean isMore() throws IOException {

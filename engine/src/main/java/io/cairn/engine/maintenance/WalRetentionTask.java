@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Confined to the wal-retention thread.</i>
  */
-final class LogRetentionTask {
-    private static final Logger LOG = LoggerFactory.getLogger(LogRetentionTask.class);
+final class WalRetentionTask {
+    private static final Logger LOG = LoggerFactory.getLogger(WalRetentionTask.class);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** With this much unflushed WAL the rows are flushed periodically, well before the replay limit is reached. */
@@ -42,7 +42,7 @@ final class LogRetentionTask {
     private boolean isRetaining = true;
     private volatile boolean isKeeping = true;
 
-    LogRetentionTask(ActiveGeneration active, EngineContext context, EngineOptions options, FreeSpace space) {
+    WalRetentionTask(ActiveGeneration active, EngineContext context, EngineOptions options, FreeSpace space) {
         this.active = active;
         this.context = context;
         this.options = options;

@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Confined to the link thread.</i>
  */
-public final class ReplicaLogWriter {
-    private static final Logger LOG = LoggerFactory.getLogger(ReplicaLogWriter.class);
+public final class ReplicaWalWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaWalWriter.class);
 
     private final EngineContext context;
     private final Applier applier;
@@ -30,7 +30,7 @@ public final class ReplicaLogWriter {
     /**
      * @param logged called after each appended record
      */
-    public ReplicaLogWriter(EngineContext context, Applier applier, Runnable logged, BooleanSupplier isCurrent) {
+    public ReplicaWalWriter(EngineContext context, Applier applier, Runnable logged, BooleanSupplier isCurrent) {
         this.context = context;
         this.applier = applier;
         this.logged = logged;
@@ -41,7 +41,7 @@ public final class ReplicaLogWriter {
      * Appends complete atomic units as one record.
      *
      * @param dbAfter the database that the stream has selected after them
-     * @throws StreamEndedException if this link is no longer current
+     * @throws ReplayStoppedException if this link is no longer current
      * @throws StorageException if the append fails; none of the units is in the WAL then
      */
     public void append(ByteBuffer units, int dbAfter) {
@@ -105,7 +105,7 @@ public final class ReplicaLogWriter {
 
     private Keyspace current() {
         if (!isCurrent.getAsBoolean()) {
-            throw new StreamEndedException();
+            throw new ReplayStoppedException();
         }
         return context.keyspace();
     }

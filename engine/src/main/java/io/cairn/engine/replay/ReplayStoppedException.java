@@ -6,11 +6,11 @@ package io.cairn.engine.replay;
  *
  * <p><i>Immutable.</i>
  */
-public final class StreamEndedException extends RuntimeException {
+public final class ReplayStoppedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     /** Signals that the role, the primary or the keyspace has changed. */
-    public StreamEndedException() {
+    public ReplayStoppedException() {
         super("the node no longer replicates from this primary", null, false, false);
     }
 }
