@@ -538,7 +538,7 @@ class EngineTest {
         try (Engine engine = open(true)) {
             run(engine, 0, "SET", "k", "v", "PXAT", "1000100");
             AtomicBoolean still = new AtomicBoolean(true);
-            engine.context().pauseCheck(still::get);
+            engine.context().admission().pauseCheck(still::get);
             clock.set(1_000_200);
             long offset = engine.offset();
             engine.janitor().tick();

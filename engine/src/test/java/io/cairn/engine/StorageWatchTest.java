@@ -94,8 +94,8 @@ class StorageWatchTest {
         script.commit();
         engine.context().exclusively(() -> assertEquals(0, faultAfter(MINUTE), "an exclusive batch"));
 
-        engine.context().pauseCheck(() -> true);
-        engine.context().throttleCheck(() -> true);
+        engine.context().admission().pauseCheck(() -> true);
+        engine.context().admission().throttleCheck(() -> true);
         engine.context().committed().require(1);
         engine.context().committed().available(false);
         assertEquals(0, faultAfter(MINUTE), "a pause, a throttle and missing replicas");

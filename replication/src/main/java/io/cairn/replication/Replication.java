@@ -91,6 +91,7 @@ public final class Replication {
                         (donor, address) -> context.snapshots().execute(() -> beginFetch(donor, address))));
         feeds.reportTo(leader);
         engine.context()
+                .admission()
                 .throttleCheck(() -> throttle.isOn()
                         && throttle.isExceeded(engine.offset(), engine.clock().monotonicMillis()));
         engine.onRenewal(() -> feeds.dropAll("the WAL was reopened"));

@@ -3,6 +3,7 @@ package io.cairn.bench.micro;
 import io.cairn.bench.process.Scratch;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.wal.FsDirectory;
 import io.cairn.wal.Wal;
@@ -75,7 +76,7 @@ public class Batches {
     @Benchmark
     @OperationsPerInvocation(COMMANDS)
     public long sets() throws IOException {
-        batch.context().keyspace().awaitRows();
+        batch.context().admission().await(Writer.BACKGROUND);
         batch.begin(System.currentTimeMillis());
         for (int i = 0; i < COMMANDS; i++) {
             byte[] key = keys[ThreadLocalRandom.current().nextInt(KEYS)];

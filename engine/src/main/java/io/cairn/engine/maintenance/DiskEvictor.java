@@ -12,6 +12,7 @@ import io.cairn.engine.keyspace.state.BlockModel;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.LiveSize;
 import io.cairn.engine.keyspace.state.RowSizes;
+import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.MemoryPool;
@@ -312,8 +313,8 @@ public final class DiskEvictor {
 
     /** Selects or evicts some keys. Returns the change of the growth at which throttled writers wait. */
     private long step(Keyspace keyspace, LiveSize size, AccessTable table, Sweep hand, long excess, long eligibleKeys) {
-        if (context.isThrottled() || keyspace.isBehind()) {
-            LockSupport.parkNanos(this, WAIT_NANOS); // like client writes
+        if (!context.admission().mayWrite(Writer.MAINTENANCE)) {
+            context.admission().backOff();
             return 0;
         }
         if (victims.isEmpty()) {

@@ -6,6 +6,8 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.WriteAdmission;
+import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.rows.KeyUsage;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.time.Clock;
@@ -13,7 +15,6 @@ import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -42,7 +43,6 @@ public final class Janitor {
     private static final Logger LOG = LoggerFactory.getLogger(Janitor.class);
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int MIN_STEPS = 8;
-    private static final long BEHIND_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long TICK_MILLIS = 100;
     private static final long IDLE_MILLIS = 1000;
     private static final int ROLLBACK_SPACE_FACTOR = 4; // rollback points need this multiple of the minimum free space
@@ -262,11 +262,13 @@ public final class Janitor {
      * whether work remains.
      */
     private boolean runSlice(BooleanSupplier step) {
+        WriteAdmission admission = context.admission();
         long until = Stopwatch.nanos() + SLICE_NANOS;
         for (int done = 1; step.getAsBoolean(); done++) {
             while (!closed
-                    && (context.isThrottled() || context.keyspace().isBehind() && Stopwatch.nanos() - until < 0)) {
-                LockSupport.parkNanos(this, BEHIND_NANOS); // throttled like client writes, and no longer
+                    && !admission.mayWrite(
+                            Stopwatch.nanos() - until < 0 ? Writer.MAINTENANCE : Writer.OVERDUE_MAINTENANCE)) {
+                admission.backOff();
             }
             if (closed || done >= MIN_STEPS && Stopwatch.nanos() - until >= 0) {
                 return true;

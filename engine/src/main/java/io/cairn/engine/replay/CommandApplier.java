@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.engine.keyspace.state.Divergence;
+import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.resp.RequestTooLargeException;
@@ -299,7 +300,7 @@ public final class CommandApplier {
     private void begin(long nowMillis) {
         boolean wasOpen = batch.isOpen();
         if (!wasOpen) {
-            batch.context().keyspace().awaitRows();
+            batch.context().admission().await(Writer.BACKGROUND);
         }
         batch.begin(nowMillis); // each unit runs with its record's timestamp
         if (!wasOpen) {

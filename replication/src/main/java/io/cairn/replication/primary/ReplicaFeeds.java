@@ -569,7 +569,8 @@ public final class ReplicaFeeds {
         waiters.tick(now);
         checkpoints.tick();
         ping(now, current.pingPeriodMillis());
-        boolean keepsOffset = quiet || engine.context().isPaused(); // a replica may be catching up with a fixed offset
+        boolean keepsOffset =
+                quiet || engine.context().admission().isPaused(); // a replica may be catching up with a fixed offset
         long committed = keepsOffset ? -1 : engine.context().committed().takeUnrecorded();
         if (committed >= 0) {
             log(UnconfirmedTail.marker(committed));
@@ -618,7 +619,8 @@ public final class ReplicaFeeds {
             for (byte[][] next = outOfBand.poll(); next != null; next = outOfBand.poll()) {
                 // A pause may have begun since a marker was queued. The check is conclusive within a batch.
                 if (mayLog
-                        && !(UnconfirmedTail.isMarker(next) && engine.context().isPaused())) {
+                        && !(UnconfirmedTail.isMarker(next)
+                                && engine.context().admission().isPaused())) {
                     batch.logOutOfBand(next);
                     asksSynced |= next == GETACK_SYNCED;
                     asks |= next == GETACK || asksSynced;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -69,7 +70,10 @@ class SlowReplicaTest {
         maxLagBytes = 0;
         maxWaitMillis = 0;
         for (int millis = 0, waited = 0; millis < seconds * 1000; millis += WRITE_MILLIS) {
-            waited = primary.engine().context().isThrottled() ? waited + WRITE_MILLIS : 0;
+            // This writer waits only for the replicas, so that the speed of the real disk has no effect.
+            waited = primary.engine().context().admission().mayWrite(Writer.OVERDUE_MAINTENANCE)
+                    ? 0
+                    : waited + WRITE_MILLIS;
             if (waited == 0) {
                 primary.write("SET", "key", "v".repeat(40));
             }

@@ -184,7 +184,7 @@ public final class Server implements AutoCloseable {
         }
         broker.monitored(counters::monitored);
         broker.follow(engine.context().committed());
-        engine.context().pauseCheck(pause::isOn);
+        engine.context().admission().pauseCheck(pause::isOn);
         ClientRules rules = new ClientRules(
                 configuration,
                 sessions,

@@ -13,6 +13,7 @@ import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
+import io.cairn.engine.keyspace.state.WriteAdmission;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.UsageClock;
@@ -23,7 +24,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +53,7 @@ public final class EngineContext {
     private final Clock clock;
     private final Watches watches = new Watches();
     private final CommittedOffset committed = new CommittedOffset();
+    private final WriteAdmission admission = new WriteAdmission(this::keyspace);
 
     private final AtomicLong systemChanges = new AtomicLong();
     private final LongAdder expiredKeys = new LongAdder();
@@ -68,8 +69,6 @@ public final class EngineContext {
     private volatile boolean lazyExpire;
     private volatile boolean primary = true;
     private volatile boolean importMode;
-    private volatile BooleanSupplier pauseCheck = () -> false;
-    private volatile BooleanSupplier throttleCheck = () -> false;
     private volatile Announcements announcements = Announcements.NONE;
     private volatile int wantedEvents;
     private volatile boolean followed;
@@ -297,7 +296,7 @@ public final class EngineContext {
 
     /** Returns whether this node currently deletes keys on its own, by expiry or eviction. */
     public boolean deletesByItself() {
-        return primary && !isPaused() && !committed.lacksReplicas();
+        return primary && !admission.isPaused() && !committed.lacksReplicas();
     }
 
     /** Whether active expiry and eviction run now. */
@@ -318,24 +317,9 @@ public final class EngineContext {
         importMode = on;
     }
 
-    /** Returns whether writes are paused. A pause that was in effect when a batch began lasts until it ends. */
-    public boolean isPaused() {
-        return pauseCheck.getAsBoolean();
-    }
-
-    /** Sets the check for a write pause, during which clients are paused so that a replica can catch up. */
-    public void pauseCheck(BooleanSupplier still) {
-        pauseCheck = still;
-    }
-
-    /** Returns whether writers must wait, without locks, because the replicas apply the WAL too slowly. */
-    public boolean isThrottled() {
-        return throttleCheck.getAsBoolean();
-    }
-
-    /** Sets the check for {@link #isThrottled}, which must not block. */
-    public void throttleCheck(BooleanSupplier check) {
-        throttleCheck = check;
+    /** Returns the write admission, which decides when writers must wait. */
+    public WriteAdmission admission() {
+        return admission;
     }
 
     /** Returns the receiver of committed batches' announcements. */

@@ -20,7 +20,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -54,7 +53,6 @@ import org.slf4j.LoggerFactory;
 public final class Keyspace implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Keyspace.class);
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
-    private static final long BEHIND_NANOS = 1_000_000;
     private static final String RENEWABLE =
             ". Reads continue, and writes resume automatically once the cause is fixed.";
     private static final String CORRUPT = ". Reads continue.";
@@ -283,33 +281,6 @@ public final class Keyspace implements AutoCloseable {
         Throwable cause = failure;
         cause = cause == null ? store.failure() : cause;
         return !isFrozen && (cause == null || (store.durable() && !(cause instanceof CorruptStoreException)));
-    }
-
-    /**
-     * Returns whether the disk is falling behind: the store has too much unflushed data or the WAL too much unsynced
-     * data. Commits do not wait for this because they hold locks. Writers wait before they take any.
-     */
-    public boolean isBehind() {
-        Wal log = wal;
-        return store.isBehind() || log != null && log.isBehind() || isMeasuringBehind();
-    }
-
-    private boolean isMeasuringBehind() {
-        LiveSize size = liveSize();
-        return size != null && size.isMeasuringBehind();
-    }
-
-    /** Returns whether clients must wait, without locks, because they write faster than keys are evicted. */
-    public boolean isEvictionBehind() {
-        LiveSize size = liveSize();
-        return size != null && size.isEvictionBehind();
-    }
-
-    /** Waits until the store has caught up and has headroom for clients. The caller must hold no locks. */
-    public void awaitRows() {
-        while (store.isNearlyBehind() || isMeasuringBehind()) {
-            LockSupport.parkNanos(this, BEHIND_NANOS);
-        }
     }
 
     public long newVersion() {

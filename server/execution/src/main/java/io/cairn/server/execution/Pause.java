@@ -1,7 +1,8 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
-import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.WriteAdmission;
+import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.CommandTable;
@@ -80,11 +81,10 @@ public final class Pause {
 
     /** Returns the condition that the command must wait for, or null. {@code batch} must be open. */
     public @Nullable Hold hold(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
-        EngineContext context = batch.context();
+        WriteAdmission admission = batch.context().admission();
+        Writer writer = entry.is(Flag.PUBSUB) ? Writer.PUBLISHER : Writer.CLIENT;
         boolean onlyReads = entry.is(Flag.READONLY) && !entry.is(Flag.MAY_REPLICATE);
-        // An event loop has let a pooled command through. Checking again would starve it behind the faster writers.
-        boolean slow =
-                !onlyReads && (batch.mayWaitForDisk() ? context.keyspace().isBehind() : isStalled(context, entry));
+        boolean slow = !onlyReads && !admission.mayWrite(batch.mayWaitForDisk() ? Writer.POOLED_CLIENT : writer);
         if (!isOn && !slow || session.kind() == Session.Kind.REPLICA) {
             return null;
         }
@@ -101,13 +101,7 @@ public final class Pause {
         if (isFailover && writes) {
             return new Hold(() -> !changesRole);
         }
-        return slow && writes ? new Hold(() -> !isStalled(context, entry)) : null;
-    }
-
-    /** Sentinel publishes on the connection that it pings, and a message gives a replica nothing to apply. */
-    private static boolean isStalled(EngineContext context, CommandTable.Entry entry) {
-        return context.keyspace().isBehind()
-                || (context.isThrottled() || context.keyspace().isEvictionBehind()) && !entry.is(Flag.PUBSUB);
+        return slow && writes ? new Hold(() -> admission.mayWrite(writer)) : null;
     }
 
     private static boolean writes(CommandBatch batch, Transaction transaction, CommandTable.Entry entry) {

@@ -172,7 +172,9 @@ public final class Scripts {
             throw new CommandException("ERR Can not execute a script with write flag using *_ro command.");
         }
         boolean mayNotWrite = readOnly || flags.has(ScriptFlags.Flag.NO_WRITES);
-        if (!mayNotWrite && !batch.mayWaitForDisk() && batch.context().isPaused()) {
+        if (!mayNotWrite
+                && !batch.mayWaitForDisk()
+                && batch.context().admission().isPaused()) {
             throw WouldBlockException.INSTANCE; // the function was unknown at the time of the pause check
         }
         Set<ScriptedCommands.Limit> limits = EnumSet.noneOf(ScriptedCommands.Limit.class);

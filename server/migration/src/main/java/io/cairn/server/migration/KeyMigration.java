@@ -204,7 +204,7 @@ final class KeyMigration {
      */
     private void lockOnceWritesResume(List<Item> which) {
         lock(which);
-        while (context.isPaused() && !targets.isClosed()) {
+        while (context.admission().isPaused() && !targets.isClosed()) {
             batch.commit();
             LockSupport.parkNanos(PAUSE_NANOS);
             lock(which);

@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.CommandPrefetcher;
 import io.cairn.server.acl.Denial;
@@ -15,7 +16,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -30,7 +30,6 @@ import java.util.function.Supplier;
  */
 final class ImportedWrites {
     private static final int COMMANDS_PER_COMMIT = 512;
-    private static final long HELD_NANOS = 1_000_000;
 
     private final EngineContext context;
     private final CommandExecutor executor;
@@ -101,14 +100,13 @@ final class ImportedWrites {
     /** Begins a batch, waiting for as long as client writes are stalled too. */
     private void begin(SlotMove move) {
         while (true) {
-            context.keyspace().awaitRows();
             batch.begin();
             requireWanted(move);
-            if (!context.isPaused() && !context.keyspace().isBehind() && !context.isThrottled()) {
+            if (context.admission().mayWrite(Writer.SLOT_IMPORT)) {
                 return;
             }
             batch.abandon();
-            LockSupport.parkNanos(this, HELD_NANOS);
+            context.admission().backOff();
         }
     }
 

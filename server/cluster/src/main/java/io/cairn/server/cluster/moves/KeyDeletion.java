@@ -3,6 +3,7 @@ package io.cairn.server.cluster.moves;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.KeyWalk;
+import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.wal.time.Stopwatch;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -51,7 +52,7 @@ public final class KeyDeletion {
 
     /** Deletes some keys that no other batch has locked. Returns false if there were none. */
     private boolean deleteSome(int slot) {
-        context.keyspace().awaitRows();
+        context.admission().await(Writer.BACKGROUND);
         batch.begin();
         try {
             boolean mayDelete = context.deletesByItself() && context.failure() == null;

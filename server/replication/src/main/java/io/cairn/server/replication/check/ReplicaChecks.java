@@ -157,7 +157,7 @@ public final class ReplicaChecks implements AutoCloseable {
     private Checkpoint logMarker(String id) throws IOException {
         batch.begin(); // The keyspace lock precedes the flush lock.
         try {
-            if (engine.context().isPaused()) {
+            if (engine.context().admission().isPaused()) {
                 throw new IOException("writes are paused"); // A replica may be catching up with a fixed offset.
             }
             if (replication.feeds().all().stream().noneMatch(feed -> feed.state() == ReplicaFeed.State.ONLINE)) {
