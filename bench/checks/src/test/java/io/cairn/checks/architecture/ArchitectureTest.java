@@ -394,7 +394,10 @@ class ArchitectureTest {
                     "LoggedStream"),
             new PermittedCycle("an entry removes itself from its registry", "server.blocking", "Waiter", "Waiters"),
             new PermittedCycle(
-                    "a node owns its links, and a link identifies its node", "server.cluster.node", "Link", "Member"),
+                    "a node owns its links, and a link identifies its node",
+                    "server.cluster.node",
+                    "Link",
+                    "KnownNode"),
             new PermittedCycle(
                     "a call creates a block request, which is retried with a new call",
                     "server.command",

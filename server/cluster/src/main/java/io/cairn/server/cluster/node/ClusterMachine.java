@@ -38,7 +38,7 @@ public final class ClusterMachine {
     private static final int TICKS_PER_SECOND = 10;
     private static final long MIN_HANDSHAKE_MILLIS = 1_000;
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Consumer<Topology> published;
     private final Messenger messenger;
@@ -62,30 +62,30 @@ public final class ClusterMachine {
     private boolean isSilent;
     private volatile boolean doMembersVote;
 
-    ClusterMachine(Members members, NodePorts ports, Consumer<Topology> published) {
-        this.members = members;
+    ClusterMachine(KnownNodes nodes, NodePorts ports, Consumer<Topology> published) {
+        this.nodes = nodes;
         this.ports = ports;
         this.published = published;
-        messenger = new Messenger(members, ports);
-        electorate = new Electorate(members, ports);
-        detector = new FailureDetector(members, ports, messenger, electorate);
-        role = new Role(members, ports, messenger);
-        claims = new SlotClaims(members, ports, messenger, role);
-        heartbeats = new Heartbeats(members, ports, messenger, detector, claims);
-        votes = new Votes(members, ports, messenger);
-        manualFailover = new ManualFailover(members, ports, messenger);
-        shard = new ShardReports(members, ports, messenger, claims, role);
-        resignation = new Resignation(members, ports, electorate, manualFailover, shard);
-        stepDown = new StepDown(members, ports, electorate, manualFailover, shard);
-        guard = new ElectionGuard(members, ports, messenger, shard);
-        election = new Election(members, ports, messenger, role, manualFailover, guard, electorate);
-        migration = new ReplicaMigration(members, ports, role, electorate);
-        operator = new Operator(members, ports, messenger, role, claims, manualFailover, guard);
+        messenger = new Messenger(nodes, ports);
+        electorate = new Electorate(nodes, ports);
+        detector = new FailureDetector(nodes, ports, messenger, electorate);
+        role = new Role(nodes, ports, messenger);
+        claims = new SlotClaims(nodes, ports, messenger, role);
+        heartbeats = new Heartbeats(nodes, ports, messenger, detector, claims);
+        votes = new Votes(nodes, ports, messenger);
+        manualFailover = new ManualFailover(nodes, ports, messenger);
+        shard = new ShardReports(nodes, ports, messenger, claims, role);
+        resignation = new Resignation(nodes, ports, electorate, manualFailover, shard);
+        stepDown = new StepDown(nodes, ports, electorate, manualFailover, shard);
+        guard = new ElectionGuard(nodes, ports, messenger, shard);
+        election = new Election(nodes, ports, messenger, role, manualFailover, guard, electorate);
+        migration = new ReplicaMigration(nodes, ports, role, electorate);
+        operator = new Operator(nodes, ports, messenger, role, claims, manualFailover, guard);
         describeMyself(); // Clients may ask for the address before the first tick.
     }
 
-    Members members() {
-        return members;
+    KnownNodes nodes() {
+        return nodes;
     }
 
     Messenger messenger() {
@@ -141,24 +141,24 @@ public final class ClusterMachine {
     }
 
     synchronized int failureReports(String id) {
-        Member member = members.find(id);
-        if (member == null) {
+        KnownNode node = nodes.find(id);
+        if (node == null) {
             throw new CommandException("ERR Unknown node " + id);
         }
-        return detector.reports(member);
+        return detector.reports(node);
     }
 
     /** Broadcasts a pub/sub message to all nodes, or to the nodes of this shard. */
     synchronized void publish(BusMessage.Type type, ByteBuffer channel, ByteBuffer text) {
-        String shard = members.myself().shard();
+        String shard = nodes.myself().shard();
         messenger.publish(
                 type,
                 channel,
                 text,
-                members.others().stream()
-                        .filter(member -> !member.is(NodeFlag.HANDSHAKE))
-                        .filter(member -> type == BusMessage.Type.PUBLISH
-                                || member.shard().equals(shard))
+                nodes.others().stream()
+                        .filter(node -> !node.is(NodeFlag.HANDSHAKE))
+                        .filter(node ->
+                                type == BusMessage.Type.PUBLISH || node.shard().equals(shard))
                         .toList());
         settle(false);
     }
@@ -192,12 +192,12 @@ public final class ClusterMachine {
     }
 
     private void settle(boolean reevaluates) {
-        boolean isChanged = members.takeChanged();
+        boolean isChanged = nodes.takeChanged();
         shard.settle(isChanged || reevaluates);
-        isChanged |= members.takeChanged();
-        boolean isBinding = members.takeBinding();
+        isChanged |= nodes.takeChanged();
+        boolean isBinding = nodes.takeBinding();
         if (isChanged || reevaluates) {
-            if (doMembersVote != electorate.isByMembers()) {
+            if (doMembersVote != electorate.doMembersVote()) {
                 doMembersVote = !doMembersVote;
                 LOG.info("failover voters of this shard changed voters={}", doMembersVote ? "members" : "primaries");
                 if (!doMembersVote && electorate.hasTooFewPrimaries()) {
@@ -205,10 +205,10 @@ public final class ClusterMachine {
                 }
             }
             detector.evaluate();
-            isChanged |= members.takeChanged();
+            isChanged |= nodes.takeChanged();
         }
         if (isChanged) {
-            published.accept(members.topology());
+            published.accept(nodes.topology());
             messenger.changed(isBinding);
         }
         if (!ports.isLoading()) {
@@ -238,14 +238,14 @@ public final class ClusterMachine {
             return;
         }
         describeMyself();
-        for (Member member : members.others()) {
-            if (member.is(NodeFlag.HANDSHAKE) && now - member.createdMillis > Math.max(timeout, MIN_HANDSHAKE_MILLIS)) {
-                LOG.info("cluster handshake timed out node={}", member);
-                members.remove(member);
-            } else if (member.link == null
-                    && !member.is(NodeFlag.NO_ADDRESS)
-                    && !member.ip().isEmpty()) {
-                connect(member, now);
+        for (KnownNode node : nodes.others()) {
+            if (node.is(NodeFlag.HANDSHAKE) && now - node.createdMillis > Math.max(timeout, MIN_HANDSHAKE_MILLIS)) {
+                LOG.info("cluster handshake timed out node={}", node);
+                nodes.remove(node);
+            } else if (node.link == null
+                    && !node.is(NodeFlag.NO_ADDRESS)
+                    && !node.ip().isEmpty()) {
+                connect(node, now);
             }
         }
         detector.tick(isSecond);
@@ -278,7 +278,7 @@ public final class ClusterMachine {
                 LOG.info("this node resumes responding on the cluster bus");
             }
             // The others then ping at once, which starts their timeout, or replaces a ping that got no reply.
-            members.others().forEach(Member::disconnect);
+            nodes.others().forEach(KnownNode::disconnect);
             detector.isSilent(isSilent);
         }
         return isSilent;
@@ -286,20 +286,20 @@ public final class ClusterMachine {
 
     private void describeMyself() {
         NodeSettings settings = ports.settings();
-        Member myself = members.myself();
+        KnownNode myself = nodes.myself();
         heartbeats.describeMyAddress();
         myself.hostname(settings.hostname());
         myself.set(NodeFlag.NO_FAILOVER, settings.neverFailsOver());
         myself.offset = ports.offset();
     }
 
-    private void connect(Member member, long now) {
-        Link link = new Link(true, member, now);
-        member.link = link;
-        if (member.pingSentMillis == 0) {
-            member.pingSentMillis = now; // A failure to connect counts as an unanswered ping.
+    private void connect(KnownNode node, long now) {
+        Link link = new Link(true, node, now);
+        node.link = link;
+        if (node.pingSentMillis == 0) {
+            node.pingSentMillis = now; // A failure to connect counts as an unanswered ping.
         }
-        ports.connect(link, member.ip(), member.busPort());
+        ports.connect(link, node.ip(), node.busPort());
     }
 
     /** Called when an inbound connection has been accepted. */
@@ -312,12 +312,12 @@ public final class ClusterMachine {
     /** Called when an outgoing connection has been established. */
     public synchronized void opened(Link link, Wire wire) {
         link.open(wire);
-        Member member = link.member;
-        if (member != null && member.link == link) {
-            long before = member.pingSentMillis;
-            messenger.heartbeat(link, member.isToMeet ? BusMessage.Type.MEET : BusMessage.Type.PING);
-            member.pingSentMillis = before == 0 ? member.pingSentMillis : before;
-            member.isToMeet = false;
+        KnownNode node = link.node;
+        if (node != null && node.link == link) {
+            long before = node.pingSentMillis;
+            messenger.heartbeat(link, node.isToMeet ? BusMessage.Type.MEET : BusMessage.Type.PING);
+            node.pingSentMillis = before == 0 ? node.pingSentMillis : before;
+            node.isToMeet = false;
         }
         settle(false);
     }
@@ -325,18 +325,18 @@ public final class ClusterMachine {
     /** Called when a connection has closed or could not be established. */
     public synchronized void closed(Link link) {
         link.close();
-        Member member = link.member;
-        if (member != null && member.link == link) {
-            member.link = null;
+        KnownNode node = link.node;
+        if (node != null && node.link == link) {
+            node.link = null;
         }
-        if (member != null && member.inbound == link) {
-            member.inbound = null;
+        if (node != null && node.inbound == link) {
+            node.inbound = null;
         }
     }
 
     /** Returns whether the sender is a known node, and may therefore send pub/sub messages. */
     public synchronized boolean isKnown(String sender) {
-        return members.find(sender) != null;
+        return nodes.find(sender) != null;
     }
 
     /** Handles a message from another node. */
@@ -347,8 +347,8 @@ public final class ClusterMachine {
         }
         received.merge(Messenger.name(message.type()), 1L, Long::sum);
         Header header = message.header();
-        Member sender = members.find(header.sender());
-        if (sender != null && sender != members.myself()) {
+        KnownNode sender = nodes.find(header.sender());
+        if (sender != null && sender != nodes.myself()) {
             if (!link.isOutgoing && !mayUseId(link, sender, header)) {
                 link.close();
                 settle(false);
@@ -364,7 +364,7 @@ public final class ClusterMachine {
         }
         if (message instanceof Heartbeat heartbeat) {
             heartbeats.received(link, sender, heartbeat);
-        } else if (sender != null && sender != members.myself()) {
+        } else if (sender != null && sender != nodes.myself()) {
             handle(sender, message);
         }
         settle(false);
@@ -374,7 +374,7 @@ public final class ClusterMachine {
      * Returns whether the process on an inbound link counts as the sender. A process at another address does so only once
      * the connected one has failed to answer a ping. A copy of a running node therefore never reaches a majority.
      */
-    private boolean mayUseId(Link link, Member sender, Header header) {
+    private boolean mayUseId(Link link, KnownNode sender, Header header) {
         Link first = sender.inbound;
         if (link == first) {
             if (link.contestedMillis != 0 && !link.hasCopy) {
@@ -402,21 +402,21 @@ public final class ClusterMachine {
      * Returns whether a primary reports an earlier config epoch than it has had, as it does with a restored
      * {@code nodes.conf}. It no longer knows its role and its slots, so it is ignored until a replica has replaced it.
      */
-    private boolean hasForgottenEpoch(Member sender, Header header) {
+    private boolean hasForgottenEpoch(KnownNode sender, Header header) {
         return header.configEpoch() < sender.configEpoch()
-                && sender.isVoter()
-                && members.replicasOf(sender).stream()
+                && sender.isVotingPrimary()
+                && nodes.replicasOf(sender).stream()
                         .anyMatch(replica -> !replica.isFailing() && !replica.is(NodeFlag.NO_FAILOVER));
     }
 
-    private void heard(Link link, Member sender, Header header) {
-        if (!link.isOutgoing && link.member != sender) {
-            if (link.member != null && link.member.inbound == link) {
-                link.member.inbound = null; // The peer's node ID has changed.
+    private void heard(Link link, KnownNode sender, Header header) {
+        if (!link.isOutgoing && link.node != sender) {
+            if (link.node != null && link.node.inbound == link) {
+                link.node.inbound = null; // The peer's node ID has changed.
             }
             Link former = sender.inbound;
             sender.inbound = link;
-            link.member = sender;
+            link.node = sender;
             if (former != null) {
                 former.close();
             }
@@ -424,14 +424,14 @@ public final class ClusterMachine {
         sender.offset = header.offset();
         sender.canLead = !header.marks().contains(Header.Mark.UNWRITABLE);
         sender.knownEpoch = header.currentEpoch();
-        if (header.currentEpoch() > members.currentEpoch()) {
-            members.currentEpoch(header.currentEpoch());
-            members.bind();
+        if (header.currentEpoch() > nodes.currentEpoch()) {
+            nodes.currentEpoch(header.currentEpoch());
+            nodes.bind();
         }
         if (header.primary() == null && header.configEpoch() > sender.configEpoch()) {
             sender.configEpoch(header.configEpoch());
         }
-        Member primary = members.myself().primary();
+        KnownNode primary = nodes.myself().primary();
         boolean seeksSuccessor = header.marks().contains(Header.Mark.SEEKS_SUCCESSOR)
                 && primary != null
                 && primary.id().equals(header.primary());
@@ -439,9 +439,9 @@ public final class ClusterMachine {
         manualFailover.heard(sender, header);
     }
 
-    private void handle(Member sender, BusMessage message) {
+    private void handle(KnownNode sender, BusMessage message) {
         if (message instanceof Fail fail) {
-            @Nullable Member failed = members.find(fail.failed());
+            @Nullable KnownNode failed = nodes.find(fail.failed());
             if (failed != null) {
                 detector.fail(failed);
             }
@@ -466,8 +466,8 @@ public final class ClusterMachine {
     }
 
     private void update(Update update) {
-        Member owner = members.find(update.owner());
-        if (owner != null && owner != members.myself() && update.configEpoch() > owner.configEpoch()) {
+        KnownNode owner = nodes.find(update.owner());
+        if (owner != null && owner != nodes.myself() && update.configEpoch() > owner.configEpoch()) {
             owner.bePrimary();
             owner.configEpoch(update.configEpoch());
             claims.claimed(owner, update.configEpoch(), update.slots());

@@ -39,16 +39,16 @@ final class Election {
     private static final long MIN_ELECTION_MILLIS = 2_000;
     private static final long LAG_BYTES = 1 << 20;
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Messenger messenger;
     private final Role role;
     private final ManualFailover manualFailover;
     private final ElectionGuard guard;
     private final Electorate electorate;
-    private final Set<Member> votes = new HashSet<>();
+    private final Set<KnownNode> votes = new HashSet<>();
     private volatile List<String> awaitedVoters = List.of();
-    private boolean isByMembers;
+    private boolean doMembersVote;
     private boolean isPlanned;
     private boolean isManual;
     private long dueMillis;
@@ -63,7 +63,7 @@ final class Election {
     private String loggedReason = "";
 
     Election(
-            Members members,
+            KnownNodes nodes,
             NodePorts ports,
             Messenger messenger,
             Role role,
@@ -72,7 +72,7 @@ final class Election {
             Electorate electorate) {
         this.electorate = electorate;
         this.guard = guard;
-        this.members = members;
+        this.nodes = nodes;
         this.ports = ports;
         this.messenger = messenger;
         this.role = role;
@@ -94,15 +94,15 @@ final class Election {
     }
 
     void tick() {
-        Member former = members.myself().primary();
+        KnownNode former = nodes.myself().primary();
         advance(former);
         awaitedVoters = former == null
                 ? List.of()
-                : missingVoters(former).map(Member::id).toList();
+                : missingVoters(former).map(KnownNode::id).toList();
     }
 
-    private Stream<Member> missingVoters(Member former) {
-        if (isWon || !former.isFailing() || !electorate.isByMembers()) {
+    private Stream<KnownNode> missingVoters(KnownNode former) {
+        if (isWon || !former.isFailing() || !electorate.doMembersVote()) {
             return Stream.empty();
         }
         if (epoch != 0) {
@@ -110,18 +110,18 @@ final class Election {
         }
         return electorate.hasMajority(electorate::seeksSuccessor)
                 ? Stream.empty()
-                : electorate.voters().stream()
-                        .filter(voter -> voter != members.myself() && !electorate.seeksSuccessor(voter));
+                : electorate.votingMembers().stream()
+                        .filter(voter -> voter != nodes.myself() && !electorate.seeksSuccessor(voter));
     }
 
-    private void advance(@Nullable Member former) {
+    private void advance(@Nullable KnownNode former) {
         boolean manual = manualFailover.isReady();
         if (former == null || former.slots.isEmpty() || ports.isLoading() || (!manual && !mayReplace(former))) {
             end();
             return;
         }
         if (isWon) {
-            if (isByMembers) {
+            if (doMembersVote) {
                 former.votedMillis = ports.nowMillis(); // It supports no other candidate during a long promotion.
             }
             return;
@@ -141,13 +141,13 @@ final class Election {
         }
         long now = ports.nowMillis();
         long votesMillis = Math.max(MIN_ELECTION_MILLIS, 2 * ports.settings().timeoutMillis());
-        long retryMillis = isByMembers && !isManual ? ports.settings().timeoutMillis() : votesMillis * 2;
-        boolean hasChanged = (manual && !isManual) || isByMembers != electorate.isByMembers();
+        long retryMillis = doMembersVote && !isManual ? ports.settings().timeoutMillis() : votesMillis * 2;
+        boolean hasChanged = (manual && !isManual) || doMembersVote != electorate.doMembersVote();
         if (isPlanned && ((epoch != 0 && now - askedMillis > retryMillis) || hasChanged)) {
             end();
         }
-        isByMembers = electorate.isByMembers();
-        if (epoch == 0 && isByMembers && !manual && !electorate.isSuccessorWanted()) {
+        doMembersVote = electorate.doMembersVote();
+        if (epoch == 0 && doMembersVote && !manual && !electorate.isSuccessorWanted()) {
             end();
             return;
         }
@@ -174,7 +174,7 @@ final class Election {
      * A node that returns from a partition may have flagged its new primary as failed while it was away. It first gives
      * that primary the time to answer a ping.
      */
-    private boolean mayReplace(Member former) {
+    private boolean mayReplace(KnownNode former) {
         long followedMillis = role.followedMillis();
         boolean isFlagOutdated = former.failedMillis < followedMillis
                 && ports.nowMillis() - followedMillis < 2 * ports.settings().timeoutMillis();
@@ -184,7 +184,7 @@ final class Election {
     }
 
     /** Returns the grounds for a promotion, or null if this replica may not request votes yet. */
-    private @Nullable Promotion grounds(Member former, boolean manual) {
+    private @Nullable Promotion grounds(KnownNode former, boolean manual) {
         if (manual && manualFailover.mode() == ManualFailover.Mode.FORCED) {
             return guard.forced(former);
         }
@@ -192,7 +192,7 @@ final class Election {
         return isCoordinated || !guard.applies() ? Promotion.Unelected.PLAIN : guard.check(former);
     }
 
-    private boolean isBehind(Member former, long now) {
+    private boolean isBehind(KnownNode former, long now) {
         // The other nodes notice its return within two node timeouts.
         boolean isBack = former.pongReceivedMillis > former.failedMillis;
         long max = (isBack ? 3 : 1) * ports.settings().timeoutMillis();
@@ -208,14 +208,14 @@ final class Election {
                 : "";
     }
 
-    private void plan(Member former, boolean manual) {
+    private void plan(KnownNode former, boolean manual) {
         isPlanned = true;
         isManual = manual;
         rank = manual ? 0 : rank(former);
         dueMillis = ports.nowMillis();
         if (!manual) {
             dueMillis += delayMillis(former) + rank * RANK_MILLIS;
-            messenger.broadcastPong(members.replicasOf(former)); // Lets the other replicas rank themselves.
+            messenger.broadcastPong(nodes.replicasOf(former)); // Lets the other replicas rank themselves.
             LOG.info(
                     "failover election starts in {} ms rank={} offset={}",
                     dueMillis - ports.nowMillis(),
@@ -225,19 +225,19 @@ final class Election {
     }
 
     /** The FAIL message needs time to reach the primaries. Members already agree, and only avoid standing at once. */
-    private long delayMillis(Member former) {
-        if (!isByMembers) {
+    private long delayMillis(KnownNode former) {
+        if (!doMembersVote) {
             return DELAY_MILLIS + ports.random().nextInt((int) DELAY_MILLIS) + shardsBefore(former) * SHARD_MILLIS;
         }
-        String myself = members.myself().id();
+        String myself = nodes.myself().id();
         return MEMBER_MILLIS
-                * electorate.voters().stream()
+                * electorate.votingMembers().stream()
                         .filter(voter -> voter != former && voter.id().compareTo(myself) < 0)
                         .count();
     }
 
-    private long rank(Member former) {
-        int replicas = members.replicasOf(former).size();
+    private long rank(KnownNode former) {
+        int replicas = nodes.replicasOf(former).size();
         if (ports.isLastResort() && replicas > 1) {
             return replicas + 1L; // The last intact replica needs time to win its election.
         }
@@ -245,63 +245,59 @@ final class Election {
             return 0;
         }
         long mine = ports.offset();
-        return members.replicasOf(former).stream()
-                .filter(member -> member != members.myself() && !member.is(NodeFlag.NO_FAILOVER))
-                .filter(member -> member.offset > mine)
+        return nodes.replicasOf(former).stream()
+                .filter(node -> node != nodes.myself() && !node.is(NodeFlag.NO_FAILOVER))
+                .filter(node -> node.offset > mine)
                 .count();
     }
 
-    private long shardsBefore(Member former) {
-        List<Member> failed = members.all().stream()
-                .filter(member -> member.isVoter() && member.is(NodeFlag.FAILED))
-                .sorted(Comparator.comparing(Member::id))
+    private long shardsBefore(KnownNode former) {
+        List<KnownNode> failed = nodes.all().stream()
+                .filter(node -> node.isVotingPrimary() && node.is(NodeFlag.FAILED))
+                .sorted(Comparator.comparing(KnownNode::id))
                 .toList();
         return Math.max(0, failed.indexOf(former));
     }
 
-    private void ask(Member former) {
-        members.currentEpoch(guard.applies() ? electorate.nextEpoch() : members.currentEpoch() + 1);
-        epoch = members.currentEpoch();
+    private void ask(KnownNode former) {
+        nodes.currentEpoch(guard.applies() ? electorate.nextEpoch() : nodes.currentEpoch() + 1);
+        epoch = nodes.currentEpoch();
         askedMillis = ports.nowMillis();
-        members.bind();
+        nodes.bind();
         Set<Header.Mark> marks = isManual ? EnumSet.of(Header.Mark.FORCE_ACK) : EnumSet.noneOf(Header.Mark.class);
-        List<Member> to = members.others();
-        if (isByMembers) {
-            members.lastVoteEpoch = epoch;
+        List<KnownNode> to = nodes.others();
+        if (doMembersVote) {
+            nodes.lastVoteEpoch = epoch;
             former.votedMillis = askedMillis;
-            votes.add(members.myself());
+            votes.add(nodes.myself());
             marks.add(Header.Mark.BY_MEMBERS);
             to = voters(former).toList();
             LOG.info("requesting failover votes epoch={} voters={} offset={}", epoch, to, ports.offset());
         } else {
-            LOG.info(
-                    "requesting failover votes epoch={} needed={} offset={}",
-                    epoch,
-                    members.majority(),
-                    ports.offset());
+            LOG.info("requesting failover votes epoch={} needed={} offset={}", epoch, nodes.majority(), ports.offset());
         }
         messenger.requestVotes(marks, to);
     }
 
     /** Returns the nodes that are asked in an election by members. */
-    private Stream<Member> voters(Member former) {
-        return Stream.concat(electorate.voters().stream(), electorate.witnesses(former).stream());
+    private Stream<KnownNode> voters(KnownNode former) {
+        return Stream.concat(electorate.votingMembers().stream(), electorate.witnesses(former).stream());
     }
 
-    private boolean hasEnoughVotes(Member former) {
-        if (!isByMembers) {
-            return votes.size() >= members.majority();
+    private boolean hasEnoughVotes(KnownNode former) {
+        if (!doMembersVote) {
+            return votes.size() >= nodes.majority();
         }
         return electorate.hasMajority(votes::contains)
                 && (promotion instanceof Promotion.Forced || votes.containsAll(electorate.witnesses(former)));
     }
 
-    void voted(Member voter, Header header) {
-        Member former = members.myself().primary();
+    void voted(KnownNode voter, Header header) {
+        KnownNode former = nodes.myself().primary();
         if (epoch == 0
                 || isWon
                 || former == null
-                || (!voter.isVoter() && !isByMembers)
+                || (!voter.isVotingPrimary() && !doMembersVote)
                 || header.currentEpoch() < epoch) {
             return;
         }
@@ -309,7 +305,7 @@ final class Election {
         countVotes(former);
     }
 
-    private void countVotes(Member former) {
+    private void countVotes(KnownNode former) {
         if (hasEnoughVotes(former) && (!isManual || manualFailover.mayTakeOver() || mayReplace(former))) {
             isWon = true;
             long won = epoch;

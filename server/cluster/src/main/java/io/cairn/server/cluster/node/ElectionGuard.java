@@ -26,15 +26,15 @@ import org.slf4j.LoggerFactory;
 final class ElectionGuard {
     private static final Logger LOG = LoggerFactory.getLogger(ElectionGuard.class);
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Messenger messenger;
     private final ShardReports shard;
     private volatile List<String> awaited = List.of();
     private String logged = "";
 
-    ElectionGuard(Members members, NodePorts ports, Messenger messenger, ShardReports shard) {
-        this.members = members;
+    ElectionGuard(KnownNodes nodes, NodePorts ports, Messenger messenger, ShardReports shard) {
+        this.nodes = nodes;
         this.ports = ports;
         this.messenger = messenger;
         this.shard = shard;
@@ -51,7 +51,7 @@ final class ElectionGuard {
     }
 
     /** Returns the grounds for a promotion that the operator forces. */
-    Promotion forced(Member former) {
+    Promotion forced(KnownNode former) {
         return new Promotion.Forced(shard.recent().stream()
                 .filter(other -> !other.node().equals(former.id()))
                 .toList());
@@ -66,7 +66,7 @@ final class ElectionGuard {
 
     /** Advances the candidacy. Returns the grounds for a promotion once this replica may request votes, else null. */
     @Nullable
-    Promotion check(Member former) {
+    Promotion check(KnownNode former) {
         Candidacy candidacy = shard.stateMachine();
         Candidacy.Objection objection = candidacy.survey();
         if (objection != null) {
@@ -95,8 +95,8 @@ final class ElectionGuard {
      */
     private boolean awaitsTargets() {
         long decidedMillis = shard.openSlotsMillis() + Operator.TAKEN_WITHIN_MILLIS;
-        for (String id : members.replicated.targets()) {
-            Member target = members.find(id);
+        for (String id : nodes.replicated.targets()) {
+            KnownNode target = nodes.find(id);
             if (target != null && target.answeredPingMillis < decidedMillis && !isReplaced(target)) {
                 if (target.pingSentMillis == 0 && ports.nowMillis() >= decidedMillis) {
                     messenger.heartbeat(target.link, BusMessage.Type.PING);
@@ -112,17 +112,17 @@ final class ElectionGuard {
      * received the claim passes it on in an UPDATE. Otherwise the source cancels the handover, and only then claims the
      * slots in its heartbeats again.
      */
-    private boolean awaitsSources(Member former) {
-        for (Map.Entry<Integer, String> claim : members.replicated.claiming().entrySet()) {
-            Member owner = members.owner(claim.getKey());
-            if (owner == former || members.find(claim.getValue()) == null) {
+    private boolean awaitsSources(KnownNode former) {
+        for (Map.Entry<Integer, String> claim : nodes.replicated.claiming().entrySet()) {
+            KnownNode owner = nodes.owner(claim.getKey());
+            if (owner == former || nodes.find(claim.getValue()) == null) {
                 continue;
             }
             boolean hasAnswered = owner != null && owner.answeredPingMillis > shard.openSlotsMillis();
             if (owner != null && !hasAnswered && owner.pingSentMillis == 0) {
                 messenger.heartbeat(owner.link, BusMessage.Type.PING);
             }
-            if (!hasAnswered || members.doubtful.get(claim.getKey())) {
+            if (!hasAnswered || nodes.doubtful.get(claim.getKey())) {
                 return block(
                         "the failed primary may have taken over slots of another shard", List.of(claim.getValue()));
             }
@@ -130,11 +130,11 @@ final class ElectionGuard {
         return false;
     }
 
-    private boolean isReplaced(Member target) {
+    private boolean isReplaced(KnownNode target) {
         return target.is(NodeFlag.NO_ADDRESS)
-                || members.all().stream()
+                || nodes.all().stream()
                         .anyMatch(other -> other != target
-                                && other.isVoter()
+                                && other.isVotingPrimary()
                                 && other.shard().equals(target.shard())
                                 && other.configEpoch() > target.configEpoch());
     }
@@ -142,11 +142,11 @@ final class ElectionGuard {
     /** Records why this replica does not stand, and returns true. */
     private boolean block(String reason, Collection<String> ids) {
         awaited = List.copyOf(ids);
-        List<String> nodes =
-                ids.stream().map(id -> Objects.toString(members.find(id), id)).toList();
-        if (!logged.equals(reason + nodes)) {
-            logged = reason + nodes;
-            LOG.warn("this replica does not stand for election: {} waiting_for={}", reason, nodes);
+        List<String> names =
+                ids.stream().map(id -> Objects.toString(nodes.find(id), id)).toList();
+        if (!logged.equals(reason + names)) {
+            logged = reason + names;
+            LOG.warn("this replica does not stand for election: {} waiting_for={}", reason, names);
         }
         return true;
     }

@@ -33,32 +33,32 @@ final class Electorate {
     /** How long a member's request for a successor counts. It repeats the request on every tick. */
     private static final long REQUEST_MILLIS = 1_000;
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
 
-    Electorate(Members members, NodePorts ports) {
-        this.members = members;
+    Electorate(KnownNodes nodes, NodePorts ports) {
+        this.nodes = nodes;
         this.ports = ports;
     }
 
     /** Returns whether the members of this shard decide, rather than the primaries. */
-    boolean isByMembers() {
+    boolean doMembersVote() {
         return !ids().isEmpty();
     }
 
     /** Returns whether the primaries with slots have no majority once one of them has failed. */
     boolean hasTooFewPrimaries() {
-        return members.all().stream().filter(Member::isVoter).count() < MIN_VOTERS;
+        return nodes.all().stream().filter(KnownNode::isVotingPrimary).count() < MIN_VOTERS;
     }
 
     /** Returns the IDs of the members that decide, or an empty set if the primaries do. */
     private Set<String> ids() {
-        Member primary = members.myPrimary();
+        KnownNode primary = nodes.myPrimary();
         if (primary == null
-                || !primary.isVoter()
+                || !primary.isVotingPrimary()
                 || ports.isLoading()
                 || !hasTooFewPrimaries()
-                || members.all().stream().anyMatch(Member::isForeign)) {
+                || nodes.all().stream().anyMatch(KnownNode::isForeign)) {
             return Set.of();
         }
         Membership newest = newestMembership();
@@ -75,8 +75,8 @@ final class Electorate {
     private @Nullable Membership newestMembership() {
         Report own = ports.report();
         Membership newest = own.membership();
-        for (Member member : members.others()) {
-            ShardState state = member.state;
+        for (KnownNode node : nodes.others()) {
+            ShardState state = node.state;
             if (state != null
                     && own.isSynchronous()
                     && Objects.equals(state.report().group(), own.group())) {
@@ -88,34 +88,34 @@ final class Electorate {
     }
 
     /** Returns the members that decide, without those that were forgotten or have moved to another shard. */
-    List<Member> voters() {
+    List<KnownNode> votingMembers() {
         return known(ids());
     }
 
-    private List<Member> known(Set<String> ids) {
-        String shard = members.myself().shard();
-        return members.all().stream()
-                .filter(member -> ids.contains(member.id()) && member.shard().equals(shard))
+    private List<KnownNode> known(Set<String> ids) {
+        String shard = nodes.myself().shard();
+        return nodes.all().stream()
+                .filter(node -> ids.contains(node.id()) && node.shard().equals(shard))
                 .toList();
     }
 
     /** Returns whether the members decide, and a majority of them satisfies the condition. */
-    boolean hasMajority(Predicate<Member> condition) {
+    boolean hasMajority(Predicate<KnownNode> condition) {
         Set<String> ids = ids();
         return known(ids).stream().filter(condition).count() > ids.size() / 2;
     }
 
     /** Returns whether a member currently asks for a successor to this node's primary. This is its pre-vote. */
-    boolean seeksSuccessor(Member member) {
+    boolean seeksSuccessor(KnownNode node) {
         long now = ports.nowMillis();
-        return member == members.myself()
-                ? members.seeksSuccessor(now, ports.settings().timeoutMillis())
-                : member.seekingMillis != 0 && now - member.seekingMillis <= REQUEST_MILLIS;
+        return node == nodes.myself()
+                ? nodes.seeksSuccessor(now, ports.settings().timeoutMillis())
+                : node.seekingMillis != 0 && now - node.seekingMillis <= REQUEST_MILLIS;
     }
 
     /** Returns whether this replica and a majority of the members currently ask for a successor. */
     boolean isSuccessorWanted() {
-        return seeksSuccessor(members.myself()) && hasMajority(this::seeksSuccessor);
+        return seeksSuccessor(nodes.myself()) && hasMajority(this::seeksSuccessor);
     }
 
     /**
@@ -123,17 +123,17 @@ final class Electorate {
      * unless slots are migrating: the successor must not claim a slot that another shard has just taken, nor miss one
      * that its own has.
      */
-    Collection<Member> witnesses(Member former) {
-        if (members.replicated.isEmpty() && !members.doubtful.intersects(former.slots)) {
+    Collection<KnownNode> witnesses(KnownNode former) {
+        if (nodes.replicated.isEmpty() && !nodes.doubtful.intersects(former.slots)) {
             return List.of();
         }
-        return members.others().stream()
+        return nodes.others().stream()
                 .filter(other -> other.isPrimary() && !other.shard().equals(former.shard()))
-                .filter(other -> other.isVoter() || !other.is(NodeFlag.NO_ADDRESS))
+                .filter(other -> other.isVotingPrimary() || !other.is(NodeFlag.NO_ADDRESS))
                 .collect(Collectors.toMap(
-                        Member::shard,
+                        KnownNode::shard,
                         other -> other,
-                        BinaryOperator.maxBy(Comparator.comparingLong(Member::configEpoch))))
+                        BinaryOperator.maxBy(Comparator.comparingLong(KnownNode::configEpoch))))
                 .values();
     }
 
@@ -142,13 +142,13 @@ final class Electorate {
      * in the same epoch, so the primaries use even epochs, and the members of the two shards alternate on the odd ones.
      */
     long nextEpoch() {
-        long next = members.currentEpoch() + 1;
-        if (!isByMembers()) {
+        long next = nodes.currentEpoch() + 1;
+        if (!doMembersVote()) {
             return next + next % 2;
         }
-        String shard = members.myself().shard();
-        boolean isSecond = members.all().stream()
-                .anyMatch(other -> other.isVoter() && other.shard().compareTo(shard) < 0);
+        String shard = nodes.myself().shard();
+        boolean isSecond = nodes.all().stream()
+                .anyMatch(other -> other.isVotingPrimary() && other.shard().compareTo(shard) < 0);
         return next + Math.floorMod((isSecond ? 3 : 1) - next, 4);
     }
 }

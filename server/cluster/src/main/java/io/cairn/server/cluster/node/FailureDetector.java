@@ -27,7 +27,7 @@ final class FailureDetector {
     private static final long MAX_REJOIN_MILLIS = 5_000;
     private static final int REPORT_TIMEOUTS = 2;
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Messenger messenger;
     private final Electorate electorate;
@@ -37,8 +37,8 @@ final class FailureDetector {
     private boolean mustBroadcast;
     private boolean isSilent;
 
-    FailureDetector(Members members, NodePorts ports, Messenger messenger, Electorate electorate) {
-        this.members = members;
+    FailureDetector(KnownNodes nodes, NodePorts ports, Messenger messenger, Electorate electorate) {
+        this.nodes = nodes;
         this.ports = ports;
         this.messenger = messenger;
         this.electorate = electorate;
@@ -61,21 +61,21 @@ final class FailureDetector {
     void wasAway() {
         partitionedMillis = ports.nowMillis();
         awayMillis = partitionedMillis; // Only nodes heard from after this count toward the majority.
-        members.state(State.JOINING);
-        members.others().forEach(member -> member.heardMillis = partitionedMillis);
+        nodes.state(State.JOINING);
+        nodes.others().forEach(node -> node.heardMillis = partitionedMillis);
     }
 
-    void suspect(Member member) {
-        if (!member.isFailing()) {
-            LOG.info("node is not responding, marked as PFAIL node={}", member);
-            member.set(NodeFlag.SUSPECTED, true);
+    void suspect(KnownNode node) {
+        if (!node.isFailing()) {
+            LOG.info("node is not responding, marked as PFAIL node={}", node);
+            node.set(NodeFlag.SUSPECTED, true);
             mustBroadcast = true;
-            evaluate(member);
+            evaluate(node);
         }
     }
 
     /** Adds or removes another primary's failure report about a node. */
-    void reported(Member about, Member by, boolean hasFailed) {
+    void reported(KnownNode about, KnownNode by, boolean hasFailed) {
         if (hasFailed) {
             if (about.reports.put(by, ports.nowMillis()) == null) {
                 LOG.debug("node {} reports node {} as unreachable", by, about);
@@ -86,58 +86,60 @@ final class FailureDetector {
         }
     }
 
-    int reports(Member about) {
+    int reports(KnownNode about) {
         long oldest = ports.nowMillis() - REPORT_TIMEOUTS * ports.settings().timeoutMillis();
         about.reports.values().removeIf(at -> at < oldest);
-        return (int) about.reports.keySet().stream().filter(Member::isVoter).count();
+        return (int) about.reports.keySet().stream()
+                .filter(KnownNode::isVotingPrimary)
+                .count();
     }
 
-    private void evaluate(Member member) {
-        if (!member.is(NodeFlag.SUSPECTED)) {
+    private void evaluate(KnownNode node) {
+        if (!node.is(NodeFlag.SUSPECTED)) {
             return;
         }
-        int votes = reports(member) + (members.myself().isVoter() ? 1 : 0);
-        if (votes >= members.majority()) {
-            fail(member);
-            messenger.fail(member);
+        int votes = reports(node) + (nodes.myself().isVotingPrimary() ? 1 : 0);
+        if (votes >= nodes.majority()) {
+            fail(node);
+            messenger.fail(node);
         }
     }
 
     /** Marks a node as failed, after the majority has agreed. */
-    void fail(Member member) {
-        boolean isByMembers = isDecidedByMembers(member);
-        if (isByMembers && !member.isLost(ports.nowMillis(), ports.settings().timeoutMillis())) {
+    void fail(KnownNode node) {
+        boolean doMembersVote = isDecidedByMembers(node);
+        if (doMembersVote && !node.isLost(ports.nowMillis(), ports.settings().timeoutMillis())) {
             return; // The sender may be a former primary that considers itself the majority.
         }
-        if (member != members.myself() && !member.is(NodeFlag.FAILED)) {
+        if (node != nodes.myself() && !node.is(NodeFlag.FAILED)) {
             LOG.warn(
                     "node is unreachable for a majority of {}, marked as FAIL node={} slots={}",
-                    isByMembers ? "its shard" : "primaries",
-                    member,
-                    member.slots.cardinality());
-            member.set(NodeFlag.FAILED, true);
-            member.set(NodeFlag.SUSPECTED, false);
-            member.failedMillis = ports.nowMillis();
+                    doMembersVote ? "its shard" : "primaries",
+                    node,
+                    node.slots.cardinality());
+            node.set(NodeFlag.FAILED, true);
+            node.set(NodeFlag.SUSPECTED, false);
+            node.failedMillis = ports.nowMillis();
         }
     }
 
-    private boolean isDecidedByMembers(Member member) {
-        return member == members.myself().primary() && electorate.isByMembers();
+    private boolean isDecidedByMembers(KnownNode node) {
+        return node == nodes.myself().primary() && electorate.doMembersVote();
     }
 
     /**
      * Handles a pong. A primary that still owns slots keeps its FAIL flag for a while, because its replicas may be
      * about to replace it. Members that decide themselves do not replace a primary that answers.
      */
-    void answered(Member member) {
-        member.set(NodeFlag.SUSPECTED, false);
-        if (member.is(NodeFlag.FAILED)) {
-            long sinceMillis = ports.nowMillis() - member.failedMillis;
-            if (!member.isVoter()
-                    || isDecidedByMembers(member)
+    void answered(KnownNode node) {
+        node.set(NodeFlag.SUSPECTED, false);
+        if (node.is(NodeFlag.FAILED)) {
+            long sinceMillis = ports.nowMillis() - node.failedMillis;
+            if (!node.isVotingPrimary()
+                    || isDecidedByMembers(node)
                     || sinceMillis > REPORT_TIMEOUTS * ports.settings().timeoutMillis()) {
-                LOG.info("node is reachable again, FAIL cleared node={}", member);
-                member.set(NodeFlag.FAILED, false);
+                LOG.info("node is reachable again, FAIL cleared node={}", node);
+                node.set(NodeFlag.FAILED, false);
             }
         }
     }
@@ -149,33 +151,33 @@ final class FailureDetector {
         if (isSecond) {
             pingOldestOfSome();
         }
-        for (Member member : members.others()) {
-            if (member.is(NodeFlag.NO_ADDRESS) && member.isVoter() && now - member.heardMillis > timeout) {
-                suspect(member); // It cannot be pinged, because another node has its address, but it needs a successor.
+        for (KnownNode node : nodes.others()) {
+            if (node.is(NodeFlag.NO_ADDRESS) && node.isVotingPrimary() && now - node.heardMillis > timeout) {
+                suspect(node); // It cannot be pinged, because another node has its address, but it needs a successor.
             }
-            if (member.is(NodeFlag.HANDSHAKE) || member.is(NodeFlag.NO_ADDRESS)) {
+            if (node.is(NodeFlag.HANDSHAKE) || node.is(NodeFlag.NO_ADDRESS)) {
                 continue;
             }
-            Link link = member.link;
-            long silentMillis = now - member.heardMillis;
-            boolean isWaited = member.pingSentMillis != 0;
+            Link link = node.link;
+            long silentMillis = now - node.heardMillis;
+            boolean isWaited = node.pingSentMillis != 0;
             if (link != null
                     && isWaited
                     && now - link.createdMillis > timeout
-                    && now - member.pingSentMillis > timeout / 2
+                    && now - node.pingSentMillis > timeout / 2
                     && (silentMillis > timeout / 2 || link.wire() == null)) {
-                member.unlink(); // Reconnect, in case only the connection is broken.
+                node.unlink(); // Reconnect, in case only the connection is broken.
             } else if (link != null
                     && link.wire() != null
                     && !isWaited
-                    && now - member.pongReceivedMillis > timeout / 2) {
+                    && now - node.pongReceivedMillis > timeout / 2) {
                 messenger.heartbeat(link, BusMessage.Type.PING);
             }
-            if (isWaited && Math.min(now - member.pingSentMillis, silentMillis) > timeout) {
-                suspect(member);
+            if (isWaited && Math.min(now - node.pingSentMillis, silentMillis) > timeout) {
+                suspect(node);
             }
         }
-        Member primary = members.myself().primary();
+        KnownNode primary = nodes.myself().primary();
         if (primary != null && (isSecond || !primary.is(NodeFlag.FAILED)) && electorate.isSuccessorWanted()) {
             fail(primary);
             messenger.fail(primary); // This is repeated, because the other shard cannot reach that verdict itself.
@@ -183,20 +185,20 @@ final class FailureDetector {
         if (mustBroadcast) {
             // Send the failure report now, so that the other primaries need not wait for a random ping.
             mustBroadcast = false;
-            members.others().stream()
-                    .filter(member -> member.isVoter() && !member.isFailing())
-                    .forEach(member -> messenger.heartbeat(member.link, BusMessage.Type.PONG));
+            nodes.others().stream()
+                    .filter(node -> node.isVotingPrimary() && !node.isFailing())
+                    .forEach(node -> messenger.heartbeat(node.link, BusMessage.Type.PONG));
         }
     }
 
     private void pingOldestOfSome() {
-        List<Member> others = members.others();
-        Member oldest = null;
+        List<KnownNode> others = nodes.others();
+        KnownNode oldest = null;
         for (int i = 0; i < 5 && !others.isEmpty(); i++) {
-            Member member = others.get(ports.random().nextInt(others.size()));
-            boolean canBe = member.link != null && member.pingSentMillis == 0 && !member.is(NodeFlag.HANDSHAKE);
-            if (canBe && (oldest == null || oldest.pongReceivedMillis > member.pongReceivedMillis)) {
-                oldest = member;
+            KnownNode node = others.get(ports.random().nextInt(others.size()));
+            boolean canBe = node.link != null && node.pingSentMillis == 0 && !node.is(NodeFlag.HANDSHAKE);
+            if (canBe && (oldest == null || oldest.pongReceivedMillis > node.pongReceivedMillis)) {
+                oldest = node;
             }
         }
         if (oldest != null) {
@@ -207,31 +209,31 @@ final class FailureDetector {
     /** Recomputes the cluster state, which determines whether clients are served. */
     void evaluate() {
         State next = state();
-        if (next != members.state()) {
-            LOG.info("cluster state changed state={} before={}", next, members.state());
-            members.state(next);
+        if (next != nodes.state()) {
+            LOG.info("cluster state changed state={} before={}", next, nodes.state());
+            nodes.state(next);
         }
     }
 
-    private boolean isReachable(Member member) {
-        return !member.isFailing() && (member == members.myself() || member.heardMillis > awayMillis);
+    private boolean isReachable(KnownNode node) {
+        return !node.isFailing() && (node == nodes.myself() || node.heardMillis > awayMillis);
     }
 
     private State state() {
         int covered = 0;
         int voters = 0;
         int reachable = 0;
-        for (Member member : members.all()) {
-            if (member.isVoter()) {
+        for (KnownNode node : nodes.all()) {
+            if (node.isVotingPrimary()) {
                 voters++;
-                reachable += isReachable(member) ? 1 : 0;
-                covered += member.is(NodeFlag.FAILED) ? 0 : member.slots.cardinality();
+                reachable += isReachable(node) ? 1 : 0;
+                covered += node.is(NodeFlag.FAILED) ? 0 : node.slots.cardinality();
             }
         }
         long now = ports.nowMillis();
-        boolean hasMajority = electorate.isByMembers()
+        boolean hasMajority = electorate.doMembersVote()
                 // A replica without an address is not pinged, and therefore never suspected.
-                ? electorate.hasMajority(member -> isReachable(member) && !member.is(NodeFlag.NO_ADDRESS))
+                ? electorate.hasMajority(node -> isReachable(node) && !node.is(NodeFlag.NO_ADDRESS))
                 : voters == 0 || reachable > voters / 2;
         if (isSilent || !hasMajority) {
             partitionedMillis = now;
@@ -247,6 +249,6 @@ final class FailureDetector {
                         MIN_REJOIN_MILLIS,
                         Math.min(MAX_REJOIN_MILLIS, ports.settings().timeoutMillis()));
         boolean isTooEarly = now - startedMillis < WRITABLE_AFTER_MILLIS || now - partitionedMillis < rejoinMillis;
-        return members.state() != State.OK && members.myself().isPrimary() && isTooEarly ? State.JOINING : State.OK;
+        return nodes.state() != State.OK && nodes.myself().isPrimary() && isTooEarly ? State.JOINING : State.OK;
     }
 }

@@ -27,7 +27,7 @@ final class Heartbeats {
     /** Each node that passes a ban on rounds its duration up to whole seconds. */
     private static final long FORGOTTEN_ROUNDING_MILLIS = 2_000;
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Messenger messenger;
     private final FailureDetector detector;
@@ -36,8 +36,8 @@ final class Heartbeats {
     /** The local address at which other nodes have reached this node since startup. */
     private String seenIp = "";
 
-    Heartbeats(Members members, NodePorts ports, Messenger messenger, FailureDetector detector, SlotClaims claims) {
-        this.members = members;
+    Heartbeats(KnownNodes nodes, NodePorts ports, Messenger messenger, FailureDetector detector, SlotClaims claims) {
+        this.nodes = nodes;
         this.ports = ports;
         this.messenger = messenger;
         this.detector = detector;
@@ -47,19 +47,19 @@ final class Heartbeats {
     /**
      * @param known the sender, or null if it has not completed a handshake
      */
-    void received(Link link, @Nullable Member known, Heartbeat message) {
+    void received(Link link, @Nullable KnownNode known, Heartbeat message) {
         Header header = message.header();
-        Member sender = known;
+        KnownNode sender = known;
         if (message.type() != BusMessage.Type.PONG) {
             asked(link, sender, message);
         }
-        Member expected = link.member;
+        KnownNode expected = link.node;
         if (link.isOutgoing && expected != null) {
             if (expected.is(NodeFlag.HANDSHAKE)) {
                 if (sender != null) {
                     LOG.info("handshake reached a node that is already known node={}", sender);
                     moved(sender, header, expected.ip());
-                    members.remove(expected);
+                    nodes.remove(expected);
                     return;
                 }
                 greeted(expected, header);
@@ -81,7 +81,7 @@ final class Heartbeats {
                 detector.answered(expected);
             }
         }
-        if (sender != null && sender != members.myself()) {
+        if (sender != null && sender != nodes.myself()) {
             learn(link, sender, message);
         }
     }
@@ -92,13 +92,13 @@ final class Heartbeats {
      */
     void describeMyAddress() {
         NodeSettings settings = ports.settings();
-        Member myself = members.myself();
+        KnownNode myself = nodes.myself();
         String ownIp = seenIp.isEmpty() ? myself.ip() : seenIp;
         String ip = settings.ip().isEmpty() ? ownIp : settings.ip();
         myself.address(ip, settings.port(), settings.secondPort(), settings.busPort());
     }
 
-    private void asked(Link link, @Nullable Member sender, Heartbeat message) {
+    private void asked(Link link, @Nullable KnownNode sender, Heartbeat message) {
         Wire wire = link.wire();
         if (wire != null && !wire.localIp().isEmpty() && (message.type() == BusMessage.Type.MEET || seenIp.isEmpty())) {
             seenIp = wire.localIp();
@@ -107,11 +107,10 @@ final class Heartbeats {
         if (sender == null && message.type() == BusMessage.Type.MEET && wire != null) {
             Header header = message.header();
             String ip = header.ip().isEmpty() ? wire.remoteIp() : header.ip();
-            boolean isInProgress = members.all().stream()
-                    .anyMatch(member ->
-                            member.is(NodeFlag.HANDSHAKE) && member.isAt(ip, header.port(), header.busPort()));
+            boolean isInProgress = nodes.all().stream()
+                    .anyMatch(node -> node.is(NodeFlag.HANDSHAKE) && node.isAt(ip, header.port(), header.busPort()));
             if (!isInProgress) {
-                Member pending = members.add(Members.newId(ports.random()), ports.nowMillis());
+                KnownNode pending = nodes.add(KnownNodes.newId(ports.random()), ports.nowMillis());
                 pending.set(NodeFlag.HANDSHAKE, true);
                 pending.address(ip, header.port(), header.secondPort(), header.busPort());
             }
@@ -119,15 +118,15 @@ final class Heartbeats {
         messenger.heartbeat(link, BusMessage.Type.PONG);
     }
 
-    private void greeted(Member member, Header header) {
-        members.rename(member, header.sender());
-        member.readmittedMillis = members.unban(header.sender()) ? ports.nowMillis() : 0;
-        member.set(NodeFlag.HANDSHAKE, false);
-        member.heardMillis = ports.nowMillis();
-        LOG.info("handshake completed node={} id={}", member, member.id());
+    private void greeted(KnownNode node, Header header) {
+        nodes.rename(node, header.sender());
+        node.readmittedMillis = nodes.unban(header.sender()) ? ports.nowMillis() : 0;
+        node.set(NodeFlag.HANDSHAKE, false);
+        node.heardMillis = ports.nowMillis();
+        LOG.info("handshake completed node={} id={}", node, node.id());
     }
 
-    private void learn(Link link, Member sender, Heartbeat message) {
+    private void learn(Link link, KnownNode sender, Heartbeat message) {
         Header header = message.header();
         sender.set(NodeFlag.NO_FAILOVER, header.flags().contains(NodeFlag.NO_FAILOVER));
         sender.foreign(!header.marks().contains(Header.Mark.MEMBER_ELECTIONS));
@@ -150,9 +149,9 @@ final class Heartbeats {
     }
 
     /** Updates the address of a known node if it has changed. */
-    private void moved(Member sender, Header header, String seenIp) {
+    private void moved(KnownNode sender, Header header, String seenIp) {
         String ip = header.ip().isEmpty() ? seenIp : header.ip();
-        if (sender == members.myself() || sender.isAt(ip, header.port(), header.busPort())) {
+        if (sender == nodes.myself() || sender.isAt(ip, header.port(), header.busPort())) {
             return;
         }
         LOG.info("node address changed node={} to={}:{}", sender, ip, header.port());
@@ -161,7 +160,7 @@ final class Heartbeats {
         sender.unlink();
     }
 
-    private void role(Member sender, Header header) {
+    private void role(KnownNode sender, Header header) {
         String primaryId = header.primary();
         if (primaryId == null) {
             if (sender.isReplica()) {
@@ -170,7 +169,7 @@ final class Heartbeats {
             sender.bePrimary();
             return;
         }
-        Member primary = members.find(primaryId);
+        KnownNode primary = nodes.find(primaryId);
         if (!sender.slots.isEmpty()) {
             passOn(sender, primary, header);
         }
@@ -181,9 +180,9 @@ final class Heartbeats {
      * Transfers the slots of a primary that has become a replica. Its message carries the slots and epoch of its new
      * primary, so the slots need not become unassigned in between.
      */
-    private void passOn(Member former, @Nullable Member primary, Header header) {
+    private void passOn(KnownNode former, @Nullable KnownNode primary, Header header) {
         boolean isKnown = primary != null
-                && (primary != members.myself() || primary.isPrimary())
+                && (primary != nodes.myself() || primary.isPrimary())
                 && primary != former
                 && header.configEpoch() >= primary.configEpoch();
         BitSet passed = (BitSet) former.slots.clone();
@@ -194,46 +193,46 @@ final class Heartbeats {
             for (int slot = passed.nextSetBit(0); slot >= 0; slot = passed.nextSetBit(slot + 1)) {
                 // The deletion would also remove new keys.
                 boolean isEmptied = claims.isLost(slot) || claims.isDropping(slot);
-                if (primary != members.myself() || !isEmptied) {
-                    members.own(slot, primary);
+                if (primary != nodes.myself() || !isEmptied) {
+                    nodes.own(slot, primary);
                 }
             }
         }
-        members.ownAll(former, null);
-        members.bind();
+        nodes.ownAll(former, null);
+        nodes.bind();
     }
 
-    private void extensions(Member sender, Header header, Extensions extensions) {
+    private void extensions(KnownNode sender, Header header, Extensions extensions) {
         sender.knowsExtensions = header.marks().contains(Header.Mark.EXTENSIONS);
         sender.hostname(extensions.hostname());
         if (extensions.shard() != null) {
             sender.shard(extensions.shard());
         }
         for (Extensions.Forgotten forgotten : extensions.forgotten()) {
-            Member member = members.find(forgotten.id());
-            if (member != null
-                    && member != members.myself()
-                    && member != members.myPrimary()
-                    && member != sender
-                    && !members.mayTake(member)
-                    && !isReadmitted(member, forgotten)) {
-                LOG.info("node forgotten through gossip node={} by={}", member, sender);
-                members.remove(member);
+            KnownNode node = nodes.find(forgotten.id());
+            if (node != null
+                    && node != nodes.myself()
+                    && node != nodes.myPrimary()
+                    && node != sender
+                    && !nodes.mayTake(node)
+                    && !isReadmitted(node, forgotten)) {
+                LOG.info("node forgotten through gossip node={} by={}", node, sender);
+                nodes.remove(node);
                 long seconds = Math.max(1, Math.min(MAX_FORGOTTEN_SECONDS, forgotten.seconds()));
-                members.ban(forgotten.id(), ports.nowMillis() + seconds * 1000);
+                nodes.ban(forgotten.id(), ports.nowMillis() + seconds * 1000);
             }
         }
     }
 
     /** Other nodes repeat a CLUSTER FORGET for a minute, which must not undo a later CLUSTER MEET. */
-    private boolean isReadmitted(Member member, Extensions.Forgotten forgotten) {
+    private boolean isReadmitted(KnownNode node, Extensions.Forgotten forgotten) {
         long forgottenMillis = ports.nowMillis()
                 - 1000 * (MAX_FORGOTTEN_SECONDS - Math.min(MAX_FORGOTTEN_SECONDS, forgotten.seconds()));
-        return member.readmittedMillis != 0 && forgottenMillis < member.readmittedMillis + FORGOTTEN_ROUNDING_MILLIS;
+        return node.readmittedMillis != 0 && forgottenMillis < node.readmittedMillis + FORGOTTEN_ROUNDING_MILLIS;
     }
 
-    private void gossip(Member sender, Gossip gossip) {
-        Member about = members.find(gossip.id());
+    private void gossip(KnownNode sender, Gossip gossip) {
+        KnownNode about = nodes.find(gossip.id());
         boolean hasAddress =
                 !gossip.flags().contains(NodeFlag.NO_ADDRESS) && !gossip.ip().isEmpty();
         boolean hasFailed =
@@ -241,12 +240,12 @@ final class Heartbeats {
         if (about == null) {
             if (hasAddress
                     && !gossip.flags().contains(NodeFlag.HANDSHAKE)
-                    && !members.banned(ports.nowMillis()).containsKey(gossip.id())) {
+                    && !nodes.banned(ports.nowMillis()).containsKey(gossip.id())) {
                 heardOf(gossip, sender);
             }
             return;
         }
-        if (about == members.myself() || about.is(NodeFlag.HANDSHAKE)) {
+        if (about == nodes.myself() || about.is(NodeFlag.HANDSHAKE)) {
             return;
         }
         if (sender.isPrimary()) {
@@ -274,15 +273,15 @@ final class Heartbeats {
         }
     }
 
-    private void heardOf(Gossip gossip, Member by) {
-        Member member = members.add(gossip.id(), ports.nowMillis());
-        member.address(gossip.ip(), gossip.port(), gossip.secondPort(), gossip.busPort());
+    private void heardOf(Gossip gossip, KnownNode by) {
+        KnownNode node = nodes.add(gossip.id(), ports.nowMillis());
+        node.address(gossip.ip(), gossip.port(), gossip.secondPort(), gossip.busPort());
         if (gossip.flags().contains(NodeFlag.REPLICA)) {
-            member.beReplica(null);
+            node.beReplica(null);
         } else {
-            member.bePrimary();
+            node.bePrimary();
         }
-        member.heardMillis = ports.nowMillis();
-        LOG.info("node discovered through gossip node={} by={}", member, by);
+        node.heardMillis = ports.nowMillis();
+        LOG.info("node discovered through gossip node={} by={}", node, by);
     }
 }

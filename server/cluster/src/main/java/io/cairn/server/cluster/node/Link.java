@@ -13,7 +13,7 @@ public final class Link {
 
     /** The peer. On an inbound link, it is null until the peer has sent a message. */
     @Nullable
-    Member member;
+    KnownNode node;
 
     /** On an inbound link, the address and bus port of the process that opened it. */
     String origin = "";
@@ -27,9 +27,9 @@ public final class Link {
     private @Nullable Wire wire;
     private boolean isClosed;
 
-    Link(boolean isOutgoing, @Nullable Member member, long nowMillis) {
+    Link(boolean isOutgoing, @Nullable KnownNode node, long nowMillis) {
         this.isOutgoing = isOutgoing;
-        this.member = member;
+        this.node = node;
         this.createdMillis = nowMillis;
     }
 

@@ -27,7 +27,7 @@ final class ManualFailover {
         FORCED
     }
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Messenger messenger;
 
@@ -35,7 +35,7 @@ final class ManualFailover {
     private long untilMillis;
 
     /** On the primary: the replica that requested the failover. */
-    private @Nullable Member successor;
+    private @Nullable KnownNode successor;
 
     /** On the replica: the latest offset of the paused primary, or -1 until it is reported. */
     private long offset = -1;
@@ -45,23 +45,23 @@ final class ManualFailover {
 
     private Mode mode = Mode.COORDINATED;
 
-    ManualFailover(Members members, NodePorts ports, Messenger messenger) {
-        this.members = members;
+    ManualFailover(KnownNodes nodes, NodePorts ports, Messenger messenger) {
+        this.nodes = nodes;
         this.ports = ports;
         this.messenger = messenger;
     }
 
     /** On the replica: starts the failover. */
-    void begin(Member primary, Mode how) {
+    void begin(KnownNode primary, Mode how) {
         start(primary, how);
         if (how == Mode.COORDINATED) {
             // Right after another failover, the primary and the voters may not know whose replica this node is.
-            messenger.broadcastPong(members.others());
+            messenger.broadcastPong(nodes.others());
             messenger.plain(primary, BusMessage.Type.MFSTART);
         }
     }
 
-    private void start(Member primary, Mode how) {
+    private void start(KnownNode primary, Mode how) {
         end();
         untilMillis = ports.nowMillis() + ports.settings().manualFailoverMillis();
         mode = how;
@@ -69,28 +69,28 @@ final class ManualFailover {
     }
 
     /** On the primary: pauses writes, and then asks the replica to take over. */
-    void offer(Member replica) {
+    void offer(KnownNode replica) {
         pause(replica, () -> messenger.plain(replica, BusMessage.Type.MFSTART));
     }
 
     /** Handles the MFSTART of a replica, or of a primary that has paused writes. */
-    void asked(Member by, Header header) {
-        if (by == members.myself().primary() && header.marks().contains(Header.Mark.PAUSED)) {
+    void asked(KnownNode by, Header header) {
+        if (by == nodes.myself().primary() && header.marks().contains(Header.Mark.PAUSED)) {
             start(by, Mode.COORDINATED);
             heard(by, header);
             return;
         }
-        if (!members.myself().isPrimary() || by.primary() != members.myself()) {
+        if (!nodes.myself().isPrimary() || by.primary() != nodes.myself()) {
             return;
         }
-        if (!members.replicated.targets().isEmpty()) {
+        if (!nodes.replicated.targets().isEmpty()) {
             LOG.warn("manual failover refused because a slot handover is in progress replica={}", by);
             return;
         }
         pause(by, () -> messenger.heartbeat(by.link, BusMessage.Type.PING));
     }
 
-    private void pause(Member by, Runnable announce) {
+    private void pause(KnownNode by, Runnable announce) {
         end();
         untilMillis = ports.nowMillis() + ports.settings().manualFailoverMillis();
         successor = by;
@@ -108,8 +108,8 @@ final class ManualFailover {
      * On the replica: takes the offset from a message of the paused primary, and gives up if the primary has resumed its
      * writes. A message from before the pause can arrive late on the other link, but has no greater offset.
      */
-    void heard(Member sender, Header header) {
-        if (untilMillis == 0 || mode != Mode.COORDINATED || members.myself().primary() != sender) {
+    void heard(KnownNode sender, Header header) {
+        if (untilMillis == 0 || mode != Mode.COORDINATED || nodes.myself().primary() != sender) {
             return;
         }
         if (header.marks().contains(Header.Mark.PAUSED)) {
@@ -126,7 +126,7 @@ final class ManualFailover {
     /** Returns whether this replica may request votes although its primary has not failed. */
     boolean isReady() {
         isReached |= offset >= 0 && offset == ports.offset();
-        return untilMillis != 0 && members.myself().isReplica() && (mode != Mode.COORDINATED || isReached);
+        return untilMillis != 0 && nodes.myself().isReplica() && (mode != Mode.COORDINATED || isReached);
     }
 
     /**
@@ -147,7 +147,7 @@ final class ManualFailover {
         return messenger.isPaused;
     }
 
-    boolean isSuccessor(Member replica) {
+    boolean isSuccessor(KnownNode replica) {
         return successor == replica;
     }
 
@@ -159,8 +159,8 @@ final class ManualFailover {
         if (untilMillis == 0) {
             return;
         }
-        Member replica = successor;
-        if (replica != null && !members.myself().isPrimary()) {
+        KnownNode replica = successor;
+        if (replica != null && !nodes.myself().isPrimary()) {
             end();
         } else if (ports.nowMillis() > untilMillis) {
             LOG.warn("manual failover timed out after {} ms", ports.settings().manualFailoverMillis());

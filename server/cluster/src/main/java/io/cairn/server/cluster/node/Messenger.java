@@ -43,7 +43,7 @@ final class Messenger {
 
     private record Waiting(long save, Runnable callback) {}
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final ArrayDeque<Outgoing> outbox = new ArrayDeque<>();
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
@@ -57,8 +57,8 @@ final class Messenger {
     /** Whether this primary has paused writes for a manual failover. */
     boolean isPaused;
 
-    Messenger(Members members, NodePorts ports) {
-        this.members = members;
+    Messenger(KnownNodes nodes, NodePorts ports) {
+        this.nodes = nodes;
         this.ports = ports;
     }
 
@@ -104,7 +104,7 @@ final class Messenger {
         isUnsaved = false;
         isHidden = !shows;
         long number = ++savesBegun;
-        ports.save(NodesText.write(members, ports.settings().isSecure(), ports.clock()), shows, () -> {
+        ports.save(NodesText.write(nodes, ports.settings().isSecure(), ports.clock()), shows, () -> {
             savesDone = Math.max(savesDone, number);
             while (!waiting.isEmpty() && waiting.element().save <= savesDone) {
                 waiting.remove().callback.run();
@@ -132,7 +132,7 @@ final class Messenger {
     /** Runs the callback once all binding changes so far are durable and all others would survive a process crash. */
     void whenNoted(Runnable callback) {
         if (savesDone >= saveNeeded && isUnsaved) {
-            ports.note(NodesText.write(members, ports.settings().isSecure(), ports.clock()), callback);
+            ports.note(NodesText.write(nodes, ports.settings().isSecure(), ports.clock()), callback);
         } else {
             whenBound(callback);
         }
@@ -174,7 +174,7 @@ final class Messenger {
         if (link == null) {
             return;
         }
-        Member to = link.member;
+        KnownNode to = link.node;
         if (to != null && link.isOutgoing && type != BusMessage.Type.PONG) {
             to.pingSentMillis = ports.nowMillis();
         }
@@ -182,47 +182,47 @@ final class Messenger {
     }
 
     /** Sends an unsolicited PONG, so that the nodes learn of a change immediately. */
-    void broadcastPong(Collection<Member> to) {
-        to.forEach(member -> heartbeat(member.link, BusMessage.Type.PONG));
+    void broadcastPong(Collection<KnownNode> to) {
+        to.forEach(node -> heartbeat(node.link, BusMessage.Type.PONG));
     }
 
-    void fail(Member failed) {
+    void fail(KnownNode failed) {
         Fail message = new Fail(header(Set.of()), failed.id());
-        members.others().forEach(member -> send(member.link, message));
+        nodes.others().forEach(node -> send(node.link, message));
     }
 
-    void update(Member to, Member owner) {
+    void update(KnownNode to, KnownNode owner) {
         BitSet slots = (BitSet) owner.slots.clone();
-        slots.andNot(members.doubtful);
+        slots.andNot(nodes.doubtful);
         send(to.link, new Update(header(Set.of()), owner.configEpoch(), owner.id(), slots));
     }
 
     /** Sends an AUTH_REQUEST. */
-    void requestVotes(Set<Mark> marks, Collection<Member> to) {
+    void requestVotes(Set<Mark> marks, Collection<KnownNode> to) {
         Plain message = new Plain(BusMessage.Type.AUTH_REQUEST, header(marks));
-        to.forEach(member -> send(member.link, message));
+        to.forEach(node -> send(node.link, message));
     }
 
     /** Sends an AUTH_ACK or MFSTART. */
-    void plain(Member to, BusMessage.Type type) {
+    void plain(KnownNode to, BusMessage.Type type) {
         send(to.link, new Plain(type, header(Set.of())));
     }
 
-    void shardState(Report report, boolean isCandidate, Collection<Member> to) {
+    void shardState(Report report, boolean isCandidate, Collection<KnownNode> to) {
         Header header = header(Set.of());
-        header.slots().andNot(members.doubtful); // Another replica learns the primary's own claim from this message.
-        ShardState message = new ShardState(header, report, isCandidate, members.replicated);
-        to.forEach(member -> send(member.link, message));
+        header.slots().andNot(nodes.doubtful); // Another replica learns the primary's own claim from this message.
+        ShardState message = new ShardState(header, report, isCandidate, nodes.replicated);
+        to.forEach(node -> send(node.link, message));
     }
 
-    void publish(BusMessage.Type type, ByteBuffer channel, ByteBuffer text, Collection<Member> to) {
+    void publish(BusMessage.Type type, ByteBuffer channel, ByteBuffer text, Collection<KnownNode> to) {
         Publish message = new Publish(type, header(Set.of()), channel, text);
-        to.forEach(member -> send(member.link, message));
+        to.forEach(node -> send(node.link, message));
     }
 
     private Header header(Set<Mark> more) {
-        Member myself = members.myself();
-        Member primary = members.myPrimary();
+        KnownNode myself = nodes.myself();
+        KnownNode primary = nodes.myPrimary();
         NodeSettings settings = ports.settings();
         EnumSet<Mark> marks = EnumSet.of(Mark.EXTENSIONS, Mark.MEMBER_ELECTIONS);
         marks.addAll(more);
@@ -233,16 +233,16 @@ final class Messenger {
         if (!ports.canLead() || (ports.isOutOfSync() && !ports.report().isSynchronous())) {
             marks.add(Mark.UNWRITABLE);
         }
-        if (members.seeksSuccessor(ports.nowMillis(), settings.timeoutMillis())) {
+        if (nodes.seeksSuccessor(ports.nowMillis(), settings.timeoutMillis())) {
             marks.add(Mark.SEEKS_SUCCESSOR);
         }
         BitSet slots = primary == null ? new BitSet() : (BitSet) primary.slots.clone();
-        members.given
+        nodes.given
                 .keySet()
                 .forEach(slots::clear); // Otherwise a later epoch of this node would override the new owner's claim.
         return new Header(
                 myself.id(),
-                members.currentEpoch(),
+                nodes.currentEpoch(),
                 myself.configEpoch(),
                 ports.offset(),
                 slots,
@@ -252,32 +252,32 @@ final class Messenger {
                 settings.secondPort(),
                 settings.busPort(),
                 myself.flags(),
-                members.state() == Topology.State.OK,
+                nodes.state() == Topology.State.OK,
                 marks);
     }
 
     /** Selects some random nodes, plus all suspected nodes so that failure reports spread quickly. */
-    private List<Gossip> gossip(@Nullable Member to) {
-        Set<Member> chosen = new LinkedHashSet<>();
-        List<Member> known = new ArrayList<>();
-        for (Member member : members.others()) {
-            if (member == to || member.is(NodeFlag.HANDSHAKE)) {
+    private List<Gossip> gossip(@Nullable KnownNode to) {
+        Set<KnownNode> chosen = new LinkedHashSet<>();
+        List<KnownNode> known = new ArrayList<>();
+        for (KnownNode node : nodes.others()) {
+            if (node == to || node.is(NodeFlag.HANDSHAKE)) {
                 continue;
             }
-            if (member.is(NodeFlag.SUSPECTED)) {
-                chosen.add(member);
-            } else if (!member.is(NodeFlag.NO_ADDRESS) && (member.link != null || !member.slots.isEmpty())) {
-                known.add(member);
+            if (node.is(NodeFlag.SUSPECTED)) {
+                chosen.add(node);
+            } else if (!node.is(NodeFlag.NO_ADDRESS) && (node.link != null || !node.slots.isEmpty())) {
+                known.add(node);
             }
         }
-        int wanted = Math.min(known.size(), Math.max(MIN_GOSSIP, members.all().size() / GOSSIP_SHARE));
+        int wanted = Math.min(known.size(), Math.max(MIN_GOSSIP, nodes.all().size() / GOSSIP_SHARE));
         for (int i = 0; i < wanted; i++) {
             chosen.add(known.remove(ports.random().nextInt(known.size())));
         }
         return chosen.stream().map(this::entry).toList();
     }
 
-    private Gossip entry(Member about) {
+    private Gossip entry(KnownNode about) {
         return new Gossip(
                 about.id(),
                 about.pingSentTimestamp(ports.clock()) / 1000,
@@ -289,16 +289,16 @@ final class Messenger {
                 about.flags());
     }
 
-    private Extensions extensions(@Nullable Member to) {
+    private Extensions extensions(@Nullable KnownNode to) {
         String hostname = ports.settings().hostname();
         if (to == null || !to.knowsExtensions) {
             return Extensions.of(hostname, null, List.of());
         }
         long now = ports.nowMillis();
-        List<Extensions.Forgotten> forgotten = members.banned(now).entrySet().stream()
+        List<Extensions.Forgotten> forgotten = nodes.banned(now).entrySet().stream()
                 .limit(MAX_FORGOTTEN)
                 .map(entry -> new Extensions.Forgotten(entry.getKey(), (entry.getValue() - now + 999) / 1000))
                 .toList();
-        return Extensions.of(hostname, members.myself().shard(), forgotten);
+        return Extensions.of(hostname, nodes.myself().shard(), forgotten);
     }
 }

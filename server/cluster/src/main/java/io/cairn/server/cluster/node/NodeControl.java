@@ -57,16 +57,16 @@ public final class NodeControl implements ClusterControl {
             throws IOException {
         this.bus = bus;
         this.overLimit = overLimit;
-        Members members;
+        KnownNodes nodes;
         try {
-            Members known = saved == null ? null : NodesText.read(saved, ports.nowMillis());
-            members = known == null ? new Members(Members.newId(ports.random()), ports.nowMillis()) : known;
+            KnownNodes known = saved == null ? null : NodesText.read(saved, ports.nowMillis());
+            nodes = known == null ? new KnownNodes(KnownNodes.newId(ports.random()), ports.nowMillis()) : known;
         } catch (NodesText.CorruptException e) {
             throw new IOException(e.getMessage(), e);
         }
         clock = ports.clock();
-        machine = new ClusterMachine(members, ports, this::publish);
-        topology = members.topology();
+        machine = new ClusterMachine(nodes, ports, this::publish);
+        topology = nodes.topology();
     }
 
     private void publish(Topology next) {
@@ -90,30 +90,30 @@ public final class NodeControl implements ClusterControl {
     private void poll() {
         Map<String, Liveness> nextLiveness = new HashMap<>();
         List<BusLink> nextLinks = new ArrayList<>();
-        for (Member member : machine.members().all()) {
-            Link link = member.link;
-            boolean isConnected = member == machine.members().myself() || (link != null && link.wire() != null);
+        for (KnownNode node : machine.nodes().all()) {
+            Link link = node.link;
+            boolean isConnected = node == machine.nodes().myself() || (link != null && link.wire() != null);
             nextLiveness.put(
-                    member.id(),
+                    node.id(),
                     new Liveness(
-                            member.pingSentTimestamp(clock),
-                            member.pongReceivedTimestamp(clock),
+                            node.pingSentTimestamp(clock),
+                            node.pongReceivedTimestamp(clock),
                             isConnected,
-                            member.offset));
-            add(nextLinks, member, link);
-            add(nextLinks, member, member.inbound);
+                            node.offset));
+            add(nextLinks, node, link);
+            add(nextLinks, node, node.inbound);
         }
         liveness = Map.copyOf(nextLiveness);
         links = List.copyOf(nextLinks);
     }
 
-    private void add(List<BusLink> all, Member member, @Nullable Link link) {
+    private void add(List<BusLink> all, KnownNode node, @Nullable Link link) {
         Wire wire = link == null ? null : link.wire();
         if (link != null && wire != null) {
             long waiting = wire.waitingBytes();
             all.add(new BusLink(
                     link.isOutgoing,
-                    member.id(),
+                    node.id(),
                     clock.toWallMillis(link.createdMillis),
                     waiting > 0 ? "rw" : "r",
                     waiting,
@@ -330,7 +330,7 @@ public final class NodeControl implements ClusterControl {
     @Override
     public Map<String, BitSet> given() {
         synchronized (machine) {
-            return machine.members().givenTo();
+            return machine.nodes().givenTo();
         }
     }
 
@@ -388,7 +388,7 @@ public final class NodeControl implements ClusterControl {
 
     @Override
     public void saveConfig() {
-        run(operator -> machine.members().touch());
+        run(operator -> machine.nodes().touch());
     }
 
     @Override

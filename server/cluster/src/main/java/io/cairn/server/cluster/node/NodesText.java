@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Slots are {@code n}, {@code a-b}, and on this node's line {@code [n->-id]} for a migrating slot and
  * {@code [n-<-id]} for an importing one. After the epochs, {@code lostSlots} lists the slots whose keys must be
  * deleted, {@code givenSlots} lists pending handovers as {@code id:epoch:slots}, {@code openSlots} holds the
- * replicated {@link OpenSlots}, and {@code foreignNodes} lists the {@linkplain Member#isForeign foreign} nodes; Redis
+ * replicated {@link OpenSlots}, and {@code foreignNodes} lists the {@linkplain KnownNode#isForeign foreign} nodes; Redis
  * ignores all four. Nodes in handshake are omitted. If the epochs are missing, the highest config epoch is used, and this node is assumed to have
  * voted in it.
  *
@@ -56,31 +56,33 @@ final class NodesText {
         }
     }
 
-    static String write(Members members, boolean isSecure, Clock clock) {
+    static String write(KnownNodes nodes, boolean isSecure, Clock clock) {
         StringBuilder out = new StringBuilder();
-        for (Member member : members.all()) {
-            if (!member.is(NodeFlag.HANDSHAKE)) {
-                line(out, members, member, isSecure, clock);
+        for (KnownNode node : nodes.all()) {
+            if (!node.is(NodeFlag.HANDSHAKE)) {
+                line(out, nodes, node, isSecure, clock);
             }
         }
-        out.append("vars currentEpoch ").append(members.currentEpoch());
-        out.append(" lastVoteEpoch ").append(members.lastVoteEpoch);
-        if (!members.lost.isEmpty()) {
-            out.append(" lostSlots ").append(ranges(members.lost));
+        out.append("vars currentEpoch ").append(nodes.currentEpoch());
+        out.append(" lastVoteEpoch ").append(nodes.lastVoteEpoch);
+        if (!nodes.lost.isEmpty()) {
+            out.append(" lostSlots ").append(ranges(nodes.lost));
         }
-        if (!members.given.isEmpty()) {
-            Map<Members.Given, BitSet> given = new LinkedHashMap<>();
-            members.given.forEach((slot, to) ->
+        if (!nodes.given.isEmpty()) {
+            Map<KnownNodes.Given, BitSet> given = new LinkedHashMap<>();
+            nodes.given.forEach((slot, to) ->
                     given.computeIfAbsent(to, each -> new BitSet()).set(slot));
             List<String> words = new ArrayList<>();
             given.forEach((to, slots) -> words.add(to.to().id() + ":" + to.epoch() + ":" + ranges(slots)));
             out.append(" givenSlots ").append(String.join(";", words));
         }
-        if (!members.replicated.equals(OpenSlots.NONE)) {
-            out.append(" openSlots ").append(members.replicated.encode());
+        if (!nodes.replicated.equals(OpenSlots.NONE)) {
+            out.append(" openSlots ").append(nodes.replicated.encode());
         }
-        List<String> foreign =
-                members.all().stream().filter(Member::isForeign).map(Member::id).toList();
+        List<String> foreign = nodes.all().stream()
+                .filter(KnownNode::isForeign)
+                .map(KnownNode::id)
+                .toList();
         if (!foreign.isEmpty()) {
             out.append(" foreignNodes ").append(String.join(";", foreign));
         }
@@ -91,24 +93,24 @@ final class NodesText {
         return SlotRanges.text(slots).replace(' ', ',');
     }
 
-    private static void line(StringBuilder out, Members members, Member member, boolean isSecure, Clock clock) {
-        out.append(member.id()).append(' ').append(member.ip()).append(':').append(member.port());
-        out.append('@').append(member.busPort()).append(',').append(member.hostname());
-        out.append(",shard-id=").append(member.shard());
-        if (member.secondPort() > 0) {
-            out.append(isSecure ? ",tcp-port=" : ",tls-port=").append(member.secondPort());
+    private static void line(StringBuilder out, KnownNodes nodes, KnownNode node, boolean isSecure, Clock clock) {
+        out.append(node.id()).append(' ').append(node.ip()).append(':').append(node.port());
+        out.append('@').append(node.busPort()).append(',').append(node.hostname());
+        out.append(",shard-id=").append(node.shard());
+        if (node.secondPort() > 0) {
+            out.append(isSecure ? ",tcp-port=" : ",tls-port=").append(node.secondPort());
         }
         List<String> flags = new ArrayList<>();
-        member.flags().forEach(flag -> flags.add(flag.word()));
+        node.flags().forEach(flag -> flags.add(flag.word()));
         out.append(' ').append(flags.isEmpty() ? "noflags" : String.join(",", flags));
-        Member primary = member.primary();
+        KnownNode primary = node.primary();
         out.append(' ').append(primary == null ? "-" : primary.id());
-        out.append(' ').append(member.pingSentTimestamp(clock)).append(' ').append(member.pongReceivedTimestamp(clock));
-        out.append(' ').append(member.configEpoch());
-        boolean isConnected = member == members.myself() || (member.link != null && member.link.wire() != null);
+        out.append(' ').append(node.pingSentTimestamp(clock)).append(' ').append(node.pongReceivedTimestamp(clock));
+        out.append(' ').append(node.configEpoch());
+        boolean isConnected = node == nodes.myself() || (node.link != null && node.link.wire() != null);
         out.append(isConnected ? " connected" : " disconnected");
-        BitSet slots = (BitSet) member.slots.clone();
-        slots.andNot(members.doubtful); // After a restart, any claim to these slots must be accepted.
+        BitSet slots = (BitSet) node.slots.clone();
+        slots.andNot(nodes.doubtful); // After a restart, any claim to these slots must be accepted.
         for (int from = slots.nextSetBit(0); from >= 0; ) {
             int to = slots.nextClearBit(from) - 1;
             out.append(' ').append(from);
@@ -117,13 +119,13 @@ final class NodesText {
             }
             from = slots.nextSetBit(to + 1);
         }
-        if (member == members.myself()) {
-            members.migrating.forEach((slot, other) -> out.append(" [")
+        if (node == nodes.myself()) {
+            nodes.migrating.forEach((slot, other) -> out.append(" [")
                     .append(slot)
                     .append("->-")
                     .append(other.id())
                     .append(']'));
-            members.importing.forEach((slot, other) -> out.append(" [")
+            nodes.importing.forEach((slot, other) -> out.append(" [")
                     .append(slot)
                     .append("-<-")
                     .append(other.id())
@@ -133,7 +135,7 @@ final class NodesText {
     }
 
     /** Parses the file's content. Returns null if it is empty, as it is for a new node. */
-    static @Nullable Members read(String text, long nowMillis) throws CorruptException {
+    static @Nullable KnownNodes read(String text, long nowMillis) throws CorruptException {
         List<String[]> lines = new ArrayList<>();
         int mine = -1;
         int number = 0;
@@ -172,7 +174,7 @@ final class NodesText {
     /** Parses lines whose number of fields has already been checked. */
     private static final class Reader {
         private final List<String[]> lines;
-        private final Members members;
+        private final KnownNodes nodes;
         private final long nowMillis;
         private final Map<String, Integer> lineOf = new HashMap<>();
         private String[] vars = {};
@@ -182,10 +184,10 @@ final class NodesText {
             this.lines = lines;
             this.nowMillis = nowMillis;
             number = mine + 1;
-            members = new Members(id(lines.get(mine)[0]), nowMillis);
+            nodes = new KnownNodes(id(lines.get(mine)[0]), nowMillis);
         }
 
-        Members read() throws CorruptException {
+        KnownNodes read() throws CorruptException {
             for (number = 1; number <= lines.size(); number++) {
                 String[] fields = lines.get(number - 1);
                 if (isNode(fields)) {
@@ -201,29 +203,29 @@ final class NodesText {
                 }
             }
             long latest =
-                    members.all().stream().mapToLong(Member::configEpoch).max().orElse(0);
-            members.currentEpoch(Math.max(latest, epoch("currentEpoch", latest)));
-            members.lastVoteEpoch = epoch("lastVoteEpoch", members.currentEpoch());
+                    nodes.all().stream().mapToLong(KnownNode::configEpoch).max().orElse(0);
+            nodes.currentEpoch(Math.max(latest, epoch("currentEpoch", latest)));
+            nodes.lastVoteEpoch = epoch("lastVoteEpoch", nodes.currentEpoch());
             for (String lost : variable("lostSlots")) {
-                members.lost.or(ranges(lost));
+                nodes.lost.or(ranges(lost));
             }
             for (String given : variable("givenSlots")) {
                 given(given);
             }
             for (String open : variable("openSlots")) {
                 try {
-                    members.replicated = OpenSlots.parse(open);
+                    nodes.replicated = OpenSlots.parse(open);
                 } catch (IllegalArgumentException e) {
                     throw corrupt("\"" + open + "\" is not a list of open slots");
                 }
             }
             for (String id : variable("foreignNodes")) {
-                Member member = members.find(id(id));
-                if (member != null && member != members.myself()) { // An operator may have deleted its line.
-                    member.foreign(true);
+                KnownNode node = nodes.find(id(id));
+                if (node != null && node != nodes.myself()) { // An operator may have deleted its line.
+                    node.foreign(true);
                 }
             }
-            return members;
+            return nodes;
         }
 
         /** Returns the semicolon-separated values of a variable, or an empty list if it is missing. */
@@ -245,11 +247,11 @@ final class NodesText {
             if (parts.length != 3) {
                 throw corrupt("\"" + text + "\" is not id:epoch:slots");
             }
-            Members.Given to = new Members.Given(known(parts[0]), number(parts[1], Long.MAX_VALUE / 2));
+            KnownNodes.Given to = new KnownNodes.Given(known(parts[0]), number(parts[1], Long.MAX_VALUE / 2));
             BitSet slots = ranges(parts[2]);
             for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-                if (members.owner(slot) == members.myself()) { // Otherwise the handover is already resolved.
-                    members.given.put(slot, to);
+                if (nodes.owner(slot) == nodes.myself()) { // Otherwise the handover is already resolved.
+                    nodes.given.put(slot, to);
                 }
             }
         }
@@ -283,8 +285,8 @@ final class NodesText {
             if (before != null) {
                 throw corrupt("node " + id + " is already defined in line " + before);
             }
-            Member known = members.find(id);
-            Member member = known == null ? members.add(id, nowMillis) : known;
+            KnownNode known = nodes.find(id);
+            KnownNode node = known == null ? nodes.add(id, nowMillis) : known;
             Matcher address = ADDRESS.matcher(fields[1]);
             if (!address.matches()) {
                 throw corrupt("\"" + fields[1] + "\" is not an address");
@@ -295,35 +297,35 @@ final class NodesText {
             String more = address.group(5) == null ? "" : address.group(5);
             for (String pair : more.split(",", -1)) {
                 if (pair.startsWith("shard-id=")) {
-                    member.shard(id(pair.substring("shard-id=".length())));
+                    node.shard(id(pair.substring("shard-id=".length())));
                 } else if (pair.startsWith("tls-port=") || pair.startsWith("tcp-port=")) {
                     // Redis writes both ports.
                     int either = (int) number(pair.substring("tls-port=".length()), MAX_PORT);
                     secondPort = either == port ? secondPort : either;
                 }
             }
-            member.address(address.group(1), port, secondPort, busPort);
-            member.hostname(address.group(4) == null ? "" : address.group(4));
+            node.address(address.group(1), port, secondPort, busPort);
+            node.hostname(address.group(4) == null ? "" : address.group(4));
             for (String word : fields[2].split(",", -1)) {
-                flag(member, word);
+                flag(node, word);
             }
         }
 
-        private void flag(Member member, String word) throws CorruptException {
+        private void flag(KnownNode node, String word) throws CorruptException {
             if (word.equals("noflags")) {
                 return;
             }
             for (NodeFlag flag : NodeFlag.values()) {
                 if (flag.word().equals(word)) {
                     if (flag == NodeFlag.REPLICA) {
-                        member.beReplica(null);
+                        node.beReplica(null);
                     } else if (flag == NodeFlag.PRIMARY) {
-                        member.bePrimary();
+                        node.bePrimary();
                     } else {
-                        member.set(flag, true);
+                        node.set(flag, true);
                     }
                     if (flag == NodeFlag.FAILED) {
-                        member.failedMillis = nowMillis;
+                        node.failedMillis = nowMillis;
                     }
                     return;
                 }
@@ -332,35 +334,35 @@ final class NodesText {
         }
 
         private void relations(String[] fields) throws CorruptException {
-            Member member = known(fields[0]);
+            KnownNode node = known(fields[0]);
             if (!fields[3].equals("-")) {
-                member.beReplica(known(fields[3]));
+                node.beReplica(known(fields[3]));
             }
             if (fields[4].charAt(0) != '0') {
-                member.pingSentMillis = nowMillis;
+                node.pingSentMillis = nowMillis;
             }
             if (fields[5].charAt(0) != '0') {
-                member.pongReceivedMillis = nowMillis;
+                node.pongReceivedMillis = nowMillis;
             }
-            member.configEpoch(number(fields[6], Long.MAX_VALUE / 2));
+            node.configEpoch(number(fields[6], Long.MAX_VALUE / 2));
             for (int i = FIELDS; i < fields.length; i++) {
-                slots(member, fields[i]);
+                slots(node, fields[i]);
             }
         }
 
-        private Member known(String id) throws CorruptException {
-            Member member = members.find(id);
-            if (member == null) {
+        private KnownNode known(String id) throws CorruptException {
+            KnownNode node = nodes.find(id);
+            if (node == null) {
                 throw corrupt("there is no line for node " + id);
             }
-            return member;
+            return node;
         }
 
-        private void slots(Member member, String text) throws CorruptException {
+        private void slots(KnownNode node, String text) throws CorruptException {
             Matcher open = OPEN.matcher(text);
             if (open.matches()) {
                 int slot = (int) number(open.group(1), Topology.SLOTS - 1);
-                (open.group(2).equals(">") ? members.migrating : members.importing).put(slot, known(open.group(3)));
+                (open.group(2).equals(">") ? nodes.migrating : nodes.importing).put(slot, known(open.group(3)));
                 return;
             }
             String[] ends = text.split("-", 2);
@@ -370,11 +372,11 @@ final class NodesText {
                 throw corrupt("slots " + text + " are in descending order");
             }
             for (int slot = from; slot <= to; slot++) {
-                Member owner = members.owner(slot);
-                if (owner != null && owner != member) {
+                KnownNode owner = nodes.owner(slot);
+                if (owner != null && owner != node) {
                     throw corrupt("slot " + slot + " is already assigned to node " + owner.id());
                 }
-                members.own(slot, member);
+                nodes.own(slot, node);
             }
         }
 

@@ -24,7 +24,7 @@ final class Operator {
     /** How long after its request the target of a handover may take the slots. */
     static final long TAKEN_WITHIN_MILLIS = FailureDetector.WRITABLE_AFTER_MILLIS * 3 / 4;
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Messenger messenger;
     private final Role role;
@@ -33,7 +33,7 @@ final class Operator {
     private final ElectionGuard guard;
 
     Operator(
-            Members members,
+            KnownNodes nodes,
             NodePorts ports,
             Messenger messenger,
             Role role,
@@ -41,7 +41,7 @@ final class Operator {
             ManualFailover manualFailover,
             ElectionGuard guard) {
         this.guard = guard;
-        this.members = members;
+        this.nodes = nodes;
         this.ports = ports;
         this.messenger = messenger;
         this.role = role;
@@ -49,12 +49,12 @@ final class Operator {
         this.manualFailover = manualFailover;
     }
 
-    private Member known(String id, String refusal) {
-        Member member = members.find(id);
-        if (member == null || member.is(NodeFlag.HANDSHAKE)) {
+    private KnownNode known(String id, String refusal) {
+        KnownNode node = nodes.find(id);
+        if (node == null || node.is(NodeFlag.HANDSHAKE)) {
             throw new CommandException("ERR " + refusal + id);
         }
-        return member;
+        return node;
     }
 
     private static void require(boolean holds, String refusal) {
@@ -64,10 +64,10 @@ final class Operator {
     }
 
     void meet(String ip, int port, int busPort) {
-        boolean isInProgress = members.all().stream()
-                .anyMatch(member -> member.is(NodeFlag.HANDSHAKE) && member.isAt(ip, port, busPort));
+        boolean isInProgress =
+                nodes.all().stream().anyMatch(node -> node.is(NodeFlag.HANDSHAKE) && node.isAt(ip, port, busPort));
         if (!isInProgress) {
-            Member pending = members.add(Members.newId(ports.random()), ports.nowMillis());
+            KnownNode pending = nodes.add(KnownNodes.newId(ports.random()), ports.nowMillis());
             pending.set(NodeFlag.HANDSHAKE, true);
             pending.isToMeet = true;
             pending.address(ip, port, 0, busPort);
@@ -75,25 +75,25 @@ final class Operator {
     }
 
     void forget(String id) {
-        if (members.banned(ports.nowMillis()).containsKey(id) && members.find(id) == null) {
+        if (nodes.banned(ports.nowMillis()).containsKey(id) && nodes.find(id) == null) {
             return;
         }
-        Member member = known(id, "Unknown node ");
-        require(member != members.myself(), "I tried hard but I can't forget myself...");
-        require(member != members.myself().primary(), "Can't forget my master!");
-        BitSet given = members.givenTo().getOrDefault(id, new BitSet());
+        KnownNode node = known(id, "Unknown node ");
+        require(node != nodes.myself(), "I tried hard but I can't forget myself...");
+        require(node != nodes.myself().primary(), "Can't forget my master!");
+        BitSet given = nodes.givenTo().getOrDefault(id, new BitSet());
         require(
-                given.isEmpty() || member.is(NodeFlag.FAILED) || member.is(NodeFlag.NO_ADDRESS),
+                given.isEmpty() || node.is(NodeFlag.FAILED) || node.is(NodeFlag.NO_ADDRESS),
                 "A slot handover to this node is pending: try again when it has completed");
         cancelHandover(given); // Our new epoch wins even if the node has announced a takeover and later returns.
-        members.remove(member);
-        members.ban(id, ports.nowMillis() + BANNED_MILLIS);
-        members.others().forEach(other -> messenger.heartbeat(other.link, BusMessage.Type.PING));
+        nodes.remove(node);
+        nodes.ban(id, ports.nowMillis() + BANNED_MILLIS);
+        nodes.others().forEach(other -> messenger.heartbeat(other.link, BusMessage.Type.PING));
     }
 
     void replicate(String id) {
-        Member primary = known(id, "Unknown node ");
-        Member myself = members.myself();
+        KnownNode primary = known(id, "Unknown node ");
+        KnownNode myself = nodes.myself();
         require(primary != myself, "Can't replicate myself");
         require(!primary.isReplica(), "I can only replicate a master, not a replica.");
         require(
@@ -108,11 +108,11 @@ final class Operator {
     }
 
     void failover(Failover way) {
-        Member myself = members.myself();
-        Member primary = myself.primary();
+        KnownNode myself = nodes.myself();
+        KnownNode primary = myself.primary();
         require(myself.isReplica(), "You should send CLUSTER FAILOVER to a replica");
         require(primary != null, "I'm a replica but my master is unknown to me");
-        Member former = Objects.requireNonNull(primary);
+        KnownNode former = Objects.requireNonNull(primary);
         boolean isReachable = !former.is(NodeFlag.FAILED) && former.link != null && former.link.wire() != null;
         require(
                 way != Failover.COORDINATED || isReachable,
@@ -121,8 +121,8 @@ final class Operator {
             manualFailover.end();
             role.lead(guard.forced(former), () -> {
                 if (myself.primary() == former) {
-                    members.currentEpoch(members.currentEpoch() + 1);
-                    role.replace(former, members.currentEpoch());
+                    nodes.currentEpoch(nodes.currentEpoch() + 1);
+                    role.replace(former, nodes.currentEpoch());
                 }
             });
         } else {
@@ -133,7 +133,7 @@ final class Operator {
 
     /** Takes over from a primary that is shutting down and has named this node as its successor. */
     void succeed() {
-        Member primary = members.myself().primary();
+        KnownNode primary = nodes.myself().primary();
         require(primary != null, "This node is not the replica of a known primary");
         manualFailover.begin(Objects.requireNonNull(primary), ManualFailover.Mode.SUCCESSION);
     }
@@ -142,32 +142,32 @@ final class Operator {
      * @param hard whether the node also gets a new ID and resets its epochs
      */
     void reset(boolean hard) {
-        Member myself = members.myself();
+        KnownNode myself = nodes.myself();
         require(
                 myself.isReplica() || ports.slots().isEmpty(),
                 "CLUSTER RESET can't be called with master nodes containing keys");
         manualFailover.end();
         boolean wasReplica = myself.isReplica();
-        members.others().forEach(members::remove);
-        members.ownAll(myself, null);
-        members.importing.clear();
-        members.migrating.clear();
-        members.given.clear();
-        members.taken.clear();
-        members.doubtful.clear();
+        nodes.others().forEach(nodes::remove);
+        nodes.ownAll(myself, null);
+        nodes.importing.clear();
+        nodes.migrating.clear();
+        nodes.given.clear();
+        nodes.taken.clear();
+        nodes.doubtful.clear();
         myself.bePrimary();
         if (hard) {
-            members.currentEpoch(0);
-            members.lastVoteEpoch = 0;
+            nodes.currentEpoch(0);
+            nodes.lastVoteEpoch = 0;
             myself.configEpoch(0);
-            members.rename(myself, Members.newId(ports.random()));
+            nodes.rename(myself, KnownNodes.newId(ports.random()));
             myself.shard(null);
         }
-        members.bind();
+        nodes.bind();
         if (wasReplica) {
             promoteAndFlush();
         } else if (ports.report().isSynchronous()) { // Its quorum consists of nodes that it has just forgotten.
-            members.replicated = OpenSlots.NONE;
+            nodes.replicated = OpenSlots.NONE;
             role.lead(Promotion.Unelected.DETACHED, () -> {});
         }
     }
@@ -176,30 +176,30 @@ final class Operator {
     private void promoteAndFlush() {
         BitSet all = new BitSet(Topology.SLOTS);
         all.set(0, Topology.SLOTS);
-        members.replicated = OpenSlots.NONE;
+        nodes.replicated = OpenSlots.NONE;
         role.lead(Promotion.Unelected.DETACHED, () -> claims.drop(all, () -> {}));
     }
 
     /** Leaves the shard and becomes an empty primary. */
     void detach() {
-        Member myself = members.myself();
+        KnownNode myself = nodes.myself();
         if (myself.isReplica()) {
             manualFailover.end();
             myself.bePrimary();
-            myself.shard(Members.newId(ports.random()));
-            members.bind();
+            myself.shard(KnownNodes.newId(ports.random()));
+            nodes.bind();
             promoteAndFlush();
         }
     }
 
     void addSlots(BitSet slots) {
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-            require(members.owner(slot) == null, "Slot " + slot + " is already busy");
+            require(nodes.owner(slot) == null, "Slot " + slot + " is already busy");
             requireDropped(slot);
         }
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-            members.importing.remove(slot);
-            members.own(slot, members.myself());
+            nodes.importing.remove(slot);
+            nodes.own(slot, nodes.myself());
         }
     }
 
@@ -209,70 +209,70 @@ final class Operator {
 
     void deleteSlots(BitSet slots) {
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-            require(members.owner(slot) != null, "Slot " + slot + " is already unassigned");
+            require(nodes.owner(slot) != null, "Slot " + slot + " is already unassigned");
         }
-        slots.stream().forEach(slot -> members.own(slot, null));
+        slots.stream().forEach(slot -> nodes.own(slot, null));
     }
 
     void flushSlots() {
         require(ports.slots().isEmpty(), "DB must be empty to perform CLUSTER FLUSHSLOTS.");
-        members.ownAll(members.myself(), null);
+        nodes.ownAll(nodes.myself(), null);
     }
 
     void migrate(int slot, String to) {
         requirePrimary();
-        require(members.owner(slot) == members.myself(), "I'm not the owner of hash slot " + slot);
-        members.migrating.put(slot, target(to, "I don't know about node "));
-        members.touch();
+        require(nodes.owner(slot) == nodes.myself(), "I'm not the owner of hash slot " + slot);
+        nodes.migrating.put(slot, target(to, "I don't know about node "));
+        nodes.touch();
     }
 
     void importFrom(int slot, String from) {
         requirePrimary();
-        require(members.owner(slot) != members.myself(), "I'm already the owner of hash slot " + slot);
-        Member source = target(from, "I don't know about node ");
+        require(nodes.owner(slot) != nodes.myself(), "I'm already the owner of hash slot " + slot);
+        KnownNode source = target(from, "I don't know about node ");
         requireDropped(slot);
-        members.importing.put(slot, source);
-        members.touch();
+        nodes.importing.put(slot, source);
+        nodes.touch();
     }
 
     private void requirePrimary() {
-        require(members.myself().isPrimary(), "Please use SETSLOT only with masters.");
+        require(nodes.myself().isPrimary(), "Please use SETSLOT only with masters.");
     }
 
-    private Member target(String id, String refusal) {
-        Member member = known(id, refusal);
-        require(member.isPrimary(), "Target node is not a master");
-        return member;
+    private KnownNode target(String id, String refusal) {
+        KnownNode node = known(id, refusal);
+        require(node.isPrimary(), "Target node is not a master");
+        return node;
     }
 
     void stabilize(int slot) {
         requirePrimary();
-        members.migrating.remove(slot);
-        members.importing.remove(slot);
-        members.bind();
+        nodes.migrating.remove(slot);
+        nodes.importing.remove(slot);
+        nodes.bind();
     }
 
     void assign(int slot, String id) {
         requirePrimary();
-        Member next = target(id, "Unknown node ");
-        Member myself = members.myself();
-        boolean wasMine = members.owner(slot) == myself;
+        KnownNode next = target(id, "Unknown node ");
+        KnownNode myself = nodes.myself();
+        boolean wasMine = nodes.owner(slot) == myself;
         require(
                 !wasMine || next == myself || ports.slots().keysIn(slot) == 0,
                 "Can't assign hashslot " + slot + " to a different node while I still hold keys for this hash slot.");
         if (next == myself && !wasMine) {
             requireDropped(slot);
         }
-        members.migrating.remove(slot);
-        members.own(slot, next);
-        members.touch();
+        nodes.migrating.remove(slot);
+        nodes.own(slot, next);
+        nodes.touch();
         if (next == myself) {
             if (ports.slots().keysIn(slot) > 0) {
-                members.bind();
+                nodes.bind();
             }
-            if (members.importing.remove(slot) != null) {
+            if (nodes.importing.remove(slot) != null) {
                 raiseEpoch(); // This claim must override the source node's.
-                messenger.broadcastPong(members.others());
+                messenger.broadcastPong(nodes.others());
             }
         } else if (wasMine && myself.slots.isEmpty() && ports.settings().replicasMigrate()) {
             role.follow(next);
@@ -281,34 +281,34 @@ final class Operator {
 
     void beginHandover(BitSet slots, String to) {
         requirePrimary();
-        Member next = target(to, "Unknown node ");
-        requireOwner(slots, members.myself());
+        KnownNode next = target(to, "Unknown node ");
+        requireOwner(slots, nodes.myself());
         if (manualFailover.hasSuccessor() && ports.report().isSynchronous()) {
             throw new CommandException("TRYAGAIN A manual failover is in progress");
         }
-        if (next.knownEpoch < members.myself().configEpoch()) { // Other nodes would reject the target's claim.
+        if (next.knownEpoch < nodes.myself().configEpoch()) { // Other nodes would reject the target's claim.
             throw new CommandException("TRYAGAIN Node " + to + " has not received this node's config epoch yet");
         }
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-            Members.Given before = members.given.get(slot);
+            KnownNodes.Given before = nodes.given.get(slot);
             require(before == null || before.to() == next, "Slot " + slot + " is being handed over to another node");
         }
-        Members.Given given = new Members.Given(next, members.myself().configEpoch());
-        slots.stream().forEach(slot -> members.given.put(slot, given));
-        members.bind(); // Otherwise, after a restart, this node could accept writes to slots that the target owns.
+        KnownNodes.Given given = new KnownNodes.Given(next, nodes.myself().configEpoch());
+        slots.stream().forEach(slot -> nodes.given.put(slot, given));
+        nodes.bind(); // Otherwise, after a restart, this node could accept writes to slots that the target owns.
     }
 
     /** Starts a new version of the open slots, which tells the replicas that a handover is granted at about this time. */
     void grantHandover() {
-        if (!members.replicated.equals(OpenSlots.NONE)) {
-            members.replicated = members.replicated.next();
-            members.bind();
+        if (!nodes.replicated.equals(OpenSlots.NONE)) {
+            nodes.replicated = nodes.replicated.next();
+            nodes.bind();
         }
     }
 
-    private void requireOwner(BitSet slots, Member owner) {
+    private void requireOwner(BitSet slots, KnownNode owner) {
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-            require(members.owner(slot) == owner, "Slot " + slot + " has changed its owner");
+            require(nodes.owner(slot) == owner, "Slot " + slot + " has changed its owner");
         }
     }
 
@@ -316,12 +316,12 @@ final class Operator {
     void cancelHandover(BitSet slots) {
         boolean wereGiven = false;
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-            wereGiven |= members.given.remove(slot) != null;
+            wereGiven |= nodes.given.remove(slot) != null;
         }
         if (wereGiven) {
-            members.currentEpoch(members.currentEpoch() + 1);
+            nodes.currentEpoch(nodes.currentEpoch() + 1);
             claims.nextEpoch();
-            messenger.broadcastPong(members.others());
+            messenger.broadcastPong(nodes.others());
         }
     }
 
@@ -336,13 +336,13 @@ final class Operator {
             return false;
         }
         requirePrimary();
-        members.claiming.put(slots.nextSetBit(0), known(from, "Unknown node "));
+        nodes.claiming.put(slots.nextSetBit(0), known(from, "Unknown node "));
         return true;
     }
 
     /** Withdraws the intent of {@link #prepareTakeOver}. */
     void cancelTakeOver(BitSet slots) {
-        members.claiming.remove(slots.nextSetBit(0));
+        nodes.claiming.remove(slots.nextSetBit(0));
     }
 
     /**
@@ -361,50 +361,50 @@ final class Operator {
         requireOwner(slots, known(from, "Unknown node "));
         slots.stream().forEach(this::requireDropped);
         slots.stream().forEach(slot -> {
-            members.importing.remove(slot);
-            members.own(slot, members.myself());
+            nodes.importing.remove(slot);
+            nodes.own(slot, nodes.myself());
         });
-        members.taken.or(slots);
-        members.currentEpoch(greatestEpoch());
+        nodes.taken.or(slots);
+        nodes.currentEpoch(greatestEpoch());
         // Even if ours is already the highest: other nodes ignore updates with an epoch that they know.
         claims.nextEpoch();
-        messenger.broadcastPong(members.others());
+        messenger.broadcastPong(nodes.others());
     }
 
     /** Unblocks writes to the slots, once their takeover is durable and announced. */
     void serve(BitSet slots) {
-        members.taken.andNot(slots);
-        members.touch();
+        nodes.taken.andNot(slots);
+        nodes.touch();
     }
 
     boolean bumpEpoch() {
-        return !members.isHandingOverSynchronously() && raiseEpoch();
+        return !nodes.isHandingOverSynchronously() && raiseEpoch();
     }
 
     private boolean raiseEpoch() {
         long greatest = greatestEpoch();
-        long mine = members.myself().configEpoch();
+        long mine = nodes.myself().configEpoch();
         if (mine != 0 && mine == greatest) {
             return false;
         }
-        members.currentEpoch(greatest);
+        nodes.currentEpoch(greatest);
         claims.nextEpoch();
         return true;
     }
 
     private long greatestEpoch() {
-        return members.all().stream().mapToLong(Member::configEpoch).reduce(members.currentEpoch(), Math::max);
+        return nodes.all().stream().mapToLong(KnownNode::configEpoch).reduce(nodes.currentEpoch(), Math::max);
     }
 
     void setConfigEpoch(long epoch) {
         require(epoch >= 0 && epoch <= Long.MAX_VALUE / 2, "Invalid config epoch specified: " + epoch);
         require(
-                members.all().size() == 1,
+                nodes.all().size() == 1,
                 "The user can assign a config epoch only when the node does not know any other node.");
-        require(members.myself().configEpoch() == 0, "Node config epoch is already non-zero");
-        members.myself().configEpoch(epoch);
-        members.currentEpoch(Math.max(members.currentEpoch(), epoch));
-        members.bind();
+        require(nodes.myself().configEpoch() == 0, "Node config epoch is already non-zero");
+        nodes.myself().configEpoch(epoch);
+        nodes.currentEpoch(Math.max(nodes.currentEpoch(), epoch));
+        nodes.bind();
     }
 
     /**
@@ -412,13 +412,13 @@ final class Operator {
      * nodes' slots that contain keys as importing.
      */
     void adoptKeys() {
-        if (!members.myself().isPrimary() || ports.slots().isEmpty()) {
+        if (!nodes.myself().isPrimary() || ports.slots().isEmpty()) {
             return;
         }
         for (int slot = 0; slot < Topology.SLOTS; slot++) {
-            Member owner = members.owner(slot);
-            if (owner == members.myself()
-                    || members.importing.containsKey(slot)
+            KnownNode owner = nodes.owner(slot);
+            if (owner == nodes.myself()
+                    || nodes.importing.containsKey(slot)
                     || claims.isLost(slot)
                     || ports.slots().isArriving(slot)
                     || ports.slots().keysIn(slot) == 0) {
@@ -426,11 +426,11 @@ final class Operator {
             }
             if (owner == null) {
                 LOG.warn("found keys in an unassigned slot, claiming it slot={}", slot);
-                members.own(slot, members.myself());
+                nodes.own(slot, nodes.myself());
             } else {
                 LOG.warn("found keys in another node's slot, marking it as importing slot={} node={}", slot, owner);
-                members.importing.put(slot, owner);
-                members.touch();
+                nodes.importing.put(slot, owner);
+                nodes.touch();
             }
         }
     }

@@ -31,27 +31,27 @@ final class ReplicaMigration {
 
     private static final long RETRY_MILLIS = 30_000;
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Role role;
     private final Electorate electorate;
     private boolean isLeaving;
     private long leavingMillis;
 
-    ReplicaMigration(Members members, NodePorts ports, Role role, Electorate electorate) {
-        this.members = members;
+    ReplicaMigration(KnownNodes nodes, NodePorts ports, Role role, Electorate electorate) {
+        this.nodes = nodes;
         this.ports = ports;
         this.role = role;
         this.electorate = electorate;
     }
 
     void tick() {
-        Member orphan = members.myself().isReplica() ? destination() : null;
+        KnownNode orphan = nodes.myself().isReplica() ? destination() : null;
         long now = ports.nowMillis();
         if (orphan != null && hasLeftQuorum()) {
             LOG.info(
                     "this replica is migrating to a primary that has no replicas from={} to={}",
-                    members.myself().primary(),
+                    nodes.myself().primary(),
                     orphan);
             leave(false);
             role.follow(orphan);
@@ -77,37 +77,37 @@ final class ReplicaMigration {
     }
 
     /** Returns the primary that this replica should migrate to, or null. */
-    private @Nullable Member destination() {
-        Member orphan = orphan();
-        Member mine = members.myself().primary();
+    private @Nullable KnownNode destination() {
+        KnownNode orphan = orphan();
+        KnownNode mine = nodes.myself().primary();
         if (orphan == null
                 || ports.isLoading()
                 || mine == null
-                || members.state() != Topology.State.OK
+                || nodes.state() != Topology.State.OK
                 || !ports.settings().replicasMigrate()) {
             return null;
         }
         int own = working(mine).size();
-        int max = members.all().stream()
-                .filter(Member::isVoter)
+        int max = nodes.all().stream()
+                .filter(KnownNode::isVotingPrimary)
                 .mapToInt(primary -> working(primary).size())
                 .max()
                 .orElse(0);
         if (own < max || own < MIN_REPLICAS || own <= ports.settings().migrationBarrier() || isNeeded(mine)) {
             return null;
         }
-        Member first = members.all().stream()
-                .filter(Member::isVoter)
+        KnownNode first = nodes.all().stream()
+                .filter(KnownNode::isVotingPrimary)
                 .map(this::working)
                 .filter(replicas -> replicas.size() == max)
                 .flatMap(List::stream)
-                .min(Comparator.comparing(Member::id))
+                .min(Comparator.comparing(KnownNode::id))
                 .orElse(null);
-        return first == members.myself() ? orphan : null;
+        return first == nodes.myself() ? orphan : null;
     }
 
     /** Returns whether the primary could not commit writes, or not be replaced, without this replica. */
-    private boolean isNeeded(Member primary) {
+    private boolean isNeeded(KnownNode primary) {
         Report own = ports.report();
         Membership membership = own.membership();
         if (!own.isSynchronous()) {
@@ -119,32 +119,32 @@ final class ReplicaMigration {
         Quorum quorum = membership.current();
         return working(primary).stream()
                         .filter(replica ->
-                                replica != members.myself() && quorum.members().contains(replica.id()))
+                                replica != nodes.myself() && quorum.members().contains(replica.id()))
                         .count()
-                < Math.max(quorum.acks(), electorate.isByMembers() ? Electorate.MIN_VOTERS - 1 : 0);
+                < Math.max(quorum.acks(), electorate.doMembersVote() ? Electorate.MIN_VOTERS - 1 : 0);
     }
 
-    private List<Member> working(Member primary) {
-        return members.replicasOf(primary).stream()
-                .filter(member -> !member.isFailing())
+    private List<KnownNode> working(KnownNode primary) {
+        return nodes.replicasOf(primary).stream()
+                .filter(node -> !node.isFailing())
                 .toList();
     }
 
-    private @Nullable Member orphan() {
+    private @Nullable KnownNode orphan() {
         long now = ports.nowMillis();
-        Member found = null;
-        for (Member member : members.all()) {
-            boolean isOrphaned = member.isVoter()
-                    && !member.isFailing()
-                    && !member.is(NodeFlag.HANDSHAKE)
-                    && (member.wasReplica || !members.replicasOf(member).isEmpty())
-                    && working(member).isEmpty();
+        KnownNode found = null;
+        for (KnownNode node : nodes.all()) {
+            boolean isOrphaned = node.isVotingPrimary()
+                    && !node.isFailing()
+                    && !node.is(NodeFlag.HANDSHAKE)
+                    && (node.wasReplica || !nodes.replicasOf(node).isEmpty())
+                    && working(node).isEmpty();
             if (!isOrphaned) {
-                member.orphanedMillis = 0;
-            } else if (member.orphanedMillis == 0) {
-                member.orphanedMillis = now;
-            } else if (found == null && now - member.orphanedMillis > DELAY_MILLIS) {
-                found = member;
+                node.orphanedMillis = 0;
+            } else if (node.orphanedMillis == 0) {
+                node.orphanedMillis = now;
+            } else if (found == null && now - node.orphanedMillis > DELAY_MILLIS) {
+                found = node;
             }
         }
         return found;

@@ -22,10 +22,10 @@ final class Resignation {
     static final long TIMEOUT_MILLIS = 5_000;
 
     /** Orders replicas from the worst successor to the best. */
-    static final Comparator<Member> PREFERENCE =
-            Comparator.comparing(Resignation::offersPromotion).thenComparingLong(member -> member.offset);
+    static final Comparator<KnownNode> PREFERENCE =
+            Comparator.comparing(Resignation::offersPromotion).thenComparingLong(node -> node.offset);
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Electorate electorate;
     private final ManualFailover manualFailover;
@@ -34,13 +34,13 @@ final class Resignation {
     private long untilMillis;
 
     Resignation(
-            Members members,
+            KnownNodes nodes,
             NodePorts ports,
             Electorate electorate,
             ManualFailover manualFailover,
             ShardReports shard) {
         this.shard = shard;
-        this.members = members;
+        this.nodes = nodes;
         this.ports = ports;
         this.electorate = electorate;
         this.manualFailover = manualFailover;
@@ -49,7 +49,7 @@ final class Resignation {
     /** Starts the handover, or joins the one in progress. The result tells whether this node has been replaced. */
     CompletableFuture<Boolean> begin() {
         if (outcome.isDone()) {
-            if (!members.myself().isPrimary() || !electorate.isByMembers()) {
+            if (!nodes.myself().isPrimary() || !electorate.doMembersVote()) {
                 return CompletableFuture.completedFuture(false);
             }
             outcome = new CompletableFuture<>();
@@ -63,37 +63,37 @@ final class Resignation {
         if (outcome.isDone()) {
             return;
         }
-        if (!members.myself().isPrimary()) {
+        if (!nodes.myself().isPrimary()) {
             outcome.complete(true);
             return;
         }
-        List<Member> candidates =
-                electorate.voters().stream().filter(this::isCandidate).toList();
+        List<KnownNode> candidates =
+                electorate.votingMembers().stream().filter(this::isCandidate).toList();
         if (candidates.isEmpty() || ports.nowMillis() > untilMillis) {
             LOG.warn("no replica has taken over from this primary before its shutdown replicas={}", candidates);
             outcome.complete(false);
         } else if (candidates.stream().noneMatch(manualFailover::isSuccessor)
-                && members.replicated.targets().isEmpty()) { // A slot handover must end first.
+                && nodes.replicated.targets().isEmpty()) { // A slot handover must end first.
             candidates.stream()
-                    .filter(member -> member.primary() == members.myself()) // Just after a failover, none may be yet.
+                    .filter(node -> node.primary() == nodes.myself()) // Just after a failover, none may be yet.
                     .max(PREFERENCE)
                     .ifPresent(manualFailover::offer);
         }
     }
 
-    private boolean isCandidate(Member member) {
-        Link link = member.link;
-        return member != members.myself()
-                && !member.isFailing()
-                && shard.recent(member) != null // The node timeout can be longer than the handover.
-                && !member.is(NodeFlag.NO_FAILOVER)
+    private boolean isCandidate(KnownNode node) {
+        Link link = node.link;
+        return node != nodes.myself()
+                && !node.isFailing()
+                && shard.recent(node) != null // The node timeout can be longer than the handover.
+                && !node.is(NodeFlag.NO_FAILOVER)
                 && link != null
                 && link.wire() != null;
     }
 
     /** A replica that is corrupt, cannot write or is slow to promote makes no such offer. */
-    private static boolean offersPromotion(Member member) {
-        ShardState state = member.state;
+    private static boolean offersPromotion(KnownNode node) {
+        ShardState state = node.state;
         return state != null && state.report().eligibility() == Eligibility.ELIGIBLE;
     }
 }

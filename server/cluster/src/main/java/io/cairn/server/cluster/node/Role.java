@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 final class Role {
     private static final Logger LOG = LoggerFactory.getLogger(Role.class);
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Messenger messenger;
     private String followed = "";
@@ -26,31 +26,31 @@ final class Role {
     private long changes;
     private boolean isLeading;
 
-    Role(Members members, NodePorts ports, Messenger messenger) {
-        this.members = members;
+    Role(KnownNodes nodes, NodePorts ports, Messenger messenger) {
+        this.nodes = nodes;
         this.ports = ports;
         this.messenger = messenger;
     }
 
     /** Makes this node a replica of the given primary. */
-    void follow(Member primary) {
-        Member myself = members.myself();
+    void follow(KnownNode primary) {
+        KnownNode myself = nodes.myself();
         LOG.info("this node is now a replica primary={} slots={}", primary, myself.slots.cardinality());
         changes++;
         isLeading = false;
         followedMillis = ports.nowMillis();
-        members.ownAll(myself, null);
+        nodes.ownAll(myself, null);
         if (!myself.shard().equals(primary.shard())) {
-            members.replicated = OpenSlots.NONE;
+            nodes.replicated = OpenSlots.NONE;
         }
         myself.shard(primary.shard());
         myself.beReplica(primary);
-        members.migrating.clear();
-        members.given.clear();
-        members.claiming.clear();
-        members.taken.clear();
-        members.importing.clear();
-        members.bind();
+        nodes.migrating.clear();
+        nodes.given.clear();
+        nodes.claiming.clear();
+        nodes.taken.clear();
+        nodes.importing.clear();
+        nodes.bind();
         messenger.broadcastPong(List.of(primary)); // It admits only the nodes of its shard to the quorum.
         followAddress();
     }
@@ -60,8 +60,8 @@ final class Role {
      * because nodes may temporarily regard each other as the primary.
      */
     void followData() {
-        Member myself = members.myself();
-        Member primary = myself.primary();
+        KnownNode myself = nodes.myself();
+        KnownNode primary = myself.primary();
         if (myself.isPrimary() || isLeading) {
             return;
         }
@@ -84,7 +84,7 @@ final class Role {
     }
 
     private void followAddress() {
-        Member primary = members.myself().primary();
+        KnownNode primary = nodes.myself().primary();
         if (primary != null && !primary.ip().isEmpty() && !primary.is(NodeFlag.NO_ADDRESS)) {
             int port = ports.settings().replicationPort(primary.port(), primary.secondPort());
             String at = primary.ip() + " " + port;
@@ -112,16 +112,16 @@ final class Role {
     }
 
     /** Becomes a primary in the cluster and takes over the slots of the former primary, if there is one. */
-    void replace(@Nullable Member former, long epoch) {
-        Member myself = members.myself();
+    void replace(@Nullable KnownNode former, long epoch) {
+        KnownNode myself = nodes.myself();
         myself.bePrimary();
         if (former != null) {
-            members.ownAll(former, myself);
+            nodes.ownAll(former, myself);
         }
-        members.inheritOpenSlots();
+        nodes.inheritOpenSlots();
         myself.configEpoch(epoch);
-        members.bind();
+        nodes.bind();
         LOG.info("this node is now a primary epoch={} slots={} before={}", epoch, myself.slots.cardinality(), former);
-        messenger.broadcastPong(members.others());
+        messenger.broadcastPong(nodes.others());
     }
 }

@@ -31,7 +31,7 @@ final class ShardReports implements Candidacy.Transport {
     /** How long a replica lets the candidate that has fenced it proceed alone. */
     private static final long YIELD_MILLIS = 1_000;
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Messenger messenger;
     private final SlotClaims claims;
@@ -46,14 +46,14 @@ final class ShardReports implements Candidacy.Transport {
     private long retryMillis;
     private boolean isFencing;
 
-    ShardReports(Members members, NodePorts ports, Messenger messenger, SlotClaims claims, Role role) {
+    ShardReports(KnownNodes nodes, NodePorts ports, Messenger messenger, SlotClaims claims, Role role) {
         this.role = role;
-        this.members = members;
+        this.nodes = nodes;
         this.ports = ports;
         this.messenger = messenger;
         this.claims = claims;
         openSlotsMillis = ports.nowMillis();
-        areOpenSlotsReplicated = members.replicated.equals(OpenSlots.NONE);
+        areOpenSlotsReplicated = nodes.replicated.equals(OpenSlots.NONE);
     }
 
     // ---- reports
@@ -66,7 +66,7 @@ final class ShardReports implements Candidacy.Transport {
     /** Leaves out a failed primary that is ahead, because nothing better than its replicas can replace it. */
     @Override
     public List<Report> reports() {
-        Member former = members.myself().primary();
+        KnownNode former = nodes.myself().primary();
         Report own = own();
         return recent().stream()
                 .filter(other -> former == null || !other.node().equals(former.id()) || !other.isAheadOf(own))
@@ -76,8 +76,8 @@ final class ShardReports implements Candidacy.Transport {
     /** Returns the recent reports of the other nodes in this shard. */
     List<Report> recent() {
         List<Report> reports = new ArrayList<>();
-        for (Member member : members.others()) {
-            ShardState state = recent(member);
+        for (KnownNode node : nodes.others()) {
+            ShardState state = recent(node);
             if (state != null) {
                 reports.add(state.report());
             }
@@ -87,17 +87,17 @@ final class ShardReports implements Candidacy.Transport {
 
     /** Returns the last report of a node of this shard, or null if it has been silent for a few seconds. */
     @Nullable
-    ShardState recent(Member member) {
-        return ports.nowMillis() - member.stateMillis <= FRESH_MILLIS && isInShard(member) ? member.state : null;
+    ShardState recent(KnownNode node) {
+        return ports.nowMillis() - node.stateMillis <= FRESH_MILLIS && isInShard(node) ? node.state : null;
     }
 
-    private boolean isInShard(Member member) {
-        return member.shard().equals(members.myself().shard());
+    private boolean isInShard(KnownNode node) {
+        return node.shard().equals(nodes.myself().shard());
     }
 
     /** Sends this node's state every second, and on every tick while a failover or a slot migration depends on it. */
     void tick(boolean isSecond) {
-        Member primary = members.myself().primary();
+        KnownNode primary = nodes.myself().primary();
         if (isSecond || candidacy() != null || !areOpenSlotsReplicated || (primary != null && primary.isFailing())) {
             send();
         }
@@ -109,15 +109,15 @@ final class ShardReports implements Candidacy.Transport {
         }
         Report own = ports.report();
         Membership membership = own.isSynchronous() ? own.membership() : null;
-        List<Member> to = new ArrayList<>();
-        for (Member member : members.others()) {
-            ShardState state = recent(member);
-            boolean isMember = membership != null && membership.contains(member.id()) && isInShard(member);
+        List<KnownNode> to = new ArrayList<>();
+        for (KnownNode node : nodes.others()) {
+            ShardState state = recent(node);
+            boolean isMember = membership != null && membership.contains(node.id()) && isInShard(node);
             if (isMember || (state != null && state.report().isSynchronous())) {
-                to.add(member);
+                to.add(node);
             }
         }
-        sent = members.replicated;
+        sent = nodes.replicated;
         if (!to.isEmpty()) {
             messenger.shardState(announced(own), own.fence().equals(candidacy()), to);
         }
@@ -141,14 +141,14 @@ final class ShardReports implements Candidacy.Transport {
                 Eligibility.NO_FAILOVER);
     }
 
-    void received(Member sender, ShardState state) {
+    void received(KnownNode sender, ShardState state) {
         if (ports.isLoading() || !state.report().node().equals(sender.id())) {
             return;
         }
         sender.state = state;
         sender.stateMillis = ports.nowMillis();
         Report own = ports.report();
-        Member primary = members.myPrimary();
+        KnownNode primary = nodes.myPrimary();
         Header header = state.header();
         if (primary == null
                 || !own.isSynchronous()
@@ -161,7 +161,7 @@ final class ShardReports implements Candidacy.Transport {
             }
             return;
         }
-        if (members.myself().isReplica()) {
+        if (nodes.myself().isReplica()) {
             learnSlots(primary, sender == primary, state);
         }
         if (state.isCandidate() && state.report().fence().isAfter(own.fence()) && !isFencing) {
@@ -174,7 +174,7 @@ final class ShardReports implements Candidacy.Transport {
      * Returns whether the sender has replaced this node's primary, although that keeps some slots: the sender does not
      * claim the slots that it is handing over.
      */
-    private static boolean isSuccessor(ShardState state, Member primary) {
+    private static boolean isSuccessor(ShardState state, KnownNode primary) {
         Header header = state.header();
         return header.primary() == null
                 && header.configEpoch() > primary.configEpoch()
@@ -227,9 +227,9 @@ final class ShardReports implements Candidacy.Transport {
     // ---- open slots
 
     /** On a replica: stores the open slots of its primary, which another replica may know better. */
-    private void learnSlots(Member primary, boolean isFromPrimary, ShardState state) {
+    private void learnSlots(KnownNode primary, boolean isFromPrimary, ShardState state) {
         OpenSlots open = state.openSlots();
-        if (isFromPrimary ? open.equals(members.replicated) : !open.isNewerThan(members.replicated)) {
+        if (isFromPrimary ? open.equals(nodes.replicated) : !open.isNewerThan(nodes.replicated)) {
             return;
         }
         Header header = state.header();
@@ -237,8 +237,8 @@ final class ShardReports implements Candidacy.Transport {
             primary.configEpoch(header.configEpoch());
             claims.claimed(primary, header.configEpoch(), header.slots());
         }
-        members.replicated = open;
-        members.bind();
+        nodes.replicated = open;
+        nodes.bind();
         openSlotsMillis = ports.nowMillis();
     }
 
@@ -249,25 +249,24 @@ final class ShardReports implements Candidacy.Transport {
 
     /** Called after every event, before the topology is published: replicates a change of the open slots. */
     void settle(boolean isChanged) {
-        if (ports.isLoading() || (!isChanged && areOpenSlotsReplicated && sent.equals(members.replicated))) {
+        if (ports.isLoading() || (!isChanged && areOpenSlotsReplicated && sent.equals(nodes.replicated))) {
             return;
         }
         Report own = ports.report();
-        boolean isPrimary = members.myself().isPrimary();
-        OpenSlots before = members.replicated;
-        OpenSlots now =
-                !own.isSynchronous() ? OpenSlots.NONE : isPrimary ? members.openSlots(before.version()) : before;
+        boolean isPrimary = nodes.myself().isPrimary();
+        OpenSlots before = nodes.replicated;
+        OpenSlots now = !own.isSynchronous() ? OpenSlots.NONE : isPrimary ? nodes.openSlots(before.version()) : before;
         if (!now.equals(before)) {
-            members.replicated = own.isSynchronous() ? now.next() : now;
-            members.bind();
+            nodes.replicated = own.isSynchronous() ? now.next() : now;
+            nodes.bind();
         }
-        if (!sent.equals(members.replicated)) {
+        if (!sent.equals(nodes.replicated)) {
             send();
         }
         if (!isPrimary || !own.isSynchronous() || isConfirmed(own)) {
-            confirmed = members.replicated;
+            confirmed = nodes.replicated;
         }
-        areOpenSlotsReplicated = confirmed.equals(members.replicated);
+        areOpenSlotsReplicated = confirmed.equals(nodes.replicated);
         if (areOpenSlotsReplicated) {
             List<Runnable> callbacks = List.copyOf(waiting);
             waiting.clear();
@@ -282,12 +281,12 @@ final class ShardReports implements Candidacy.Transport {
             return false;
         }
         Set<String> stored = new HashSet<>(Set.of(own.node()));
-        for (Member member : members.others()) {
-            ShardState state = recent(member);
+        for (KnownNode node : nodes.others()) {
+            ShardState state = recent(node);
             if (state != null
                     && state.report().fence().equals(own.fence())
-                    && state.openSlots().equals(members.replicated)) {
-                stored.add(member.id());
+                    && state.openSlots().equals(nodes.replicated)) {
+                stored.add(node.id());
             }
         }
         return membership.quorums().stream()

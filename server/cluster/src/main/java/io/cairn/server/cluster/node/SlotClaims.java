@@ -16,48 +16,48 @@ import org.slf4j.LoggerFactory;
 final class SlotClaims {
     private static final Logger LOG = LoggerFactory.getLogger(SlotClaims.class);
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Messenger messenger;
     private final Role role;
     private final BitSet dropping = new BitSet(Topology.SLOTS);
 
-    SlotClaims(Members members, NodePorts ports, Messenger messenger, Role role) {
-        this.members = members;
+    SlotClaims(KnownNodes nodes, NodePorts ports, Messenger messenger, Role role) {
+        this.nodes = nodes;
         this.ports = ports;
         this.messenger = messenger;
         this.role = role;
     }
 
     /** Applies another primary's claim to slots. */
-    void claimed(Member by, long epoch, BitSet slots) {
-        if (by == members.myself() || (slots.equals(by.slots) && !members.doubtful.intersects(slots))) {
+    void claimed(KnownNode by, long epoch, BitSet slots) {
+        if (by == nodes.myself() || (slots.equals(by.slots) && !nodes.doubtful.intersects(slots))) {
             return;
         }
         BitSet confirmed = (BitSet) by.slots.clone();
         confirmed.and(slots);
-        members.doubtful.andNot(confirmed);
+        nodes.doubtful.andNot(confirmed);
         BitSet wanted = (BitSet) slots.clone();
         wanted.andNot(by.slots);
-        Member myPrimary = members.myPrimary();
+        KnownNode myPrimary = nodes.myPrimary();
         BitSet taken = new BitSet(Topology.SLOTS);
         for (int slot = wanted.nextSetBit(0); slot >= 0; slot = wanted.nextSetBit(slot + 1)) {
-            Member owner = members.owner(slot);
-            if (!members.importing.containsKey(slot)
+            KnownNode owner = nodes.owner(slot);
+            if (!nodes.importing.containsKey(slot)
                     && (owner == null
-                            || members.doubtful.get(slot)
+                            || nodes.doubtful.get(slot)
                             || owner.configEpoch() < epoch
                             || isGiven(slot, epoch))) {
                 if (owner == myPrimary && owner != null) {
                     taken.set(slot);
                 }
-                members.own(slot, by);
+                nodes.own(slot, by);
             }
         }
         if (epoch >= by.configEpoch()) { // An older claim may arrive late on the node's other link.
             BitSet left = (BitSet) by.slots.clone();
             left.andNot(slots);
-            members.doubtful.or(left);
+            nodes.doubtful.or(left);
         }
         if (!taken.isEmpty() && myPrimary != null) {
             taken(myPrimary, by, slots, taken);
@@ -69,12 +69,12 @@ final class SlotClaims {
      * claimant need not be the target, which may have passed the slot on.
      */
     private boolean isGiven(int slot, long epoch) {
-        Members.Given given = members.given.get(slot);
+        KnownNodes.Given given = nodes.given.get(slot);
         return given != null && given.epoch() < epoch;
     }
 
     /** Handles the loss of slots from this node's shard to another node. */
-    private void taken(Member myPrimary, Member by, BitSet slots, BitSet taken) {
+    private void taken(KnownNode myPrimary, KnownNode by, BitSet slots, BitSet taken) {
         if (myPrimary.slots.isEmpty() || taken.cardinality() > 1) {
             LOG.info("another node took over slots of this shard count={} by={}", taken.cardinality(), by);
         } else {
@@ -84,17 +84,17 @@ final class SlotClaims {
         boolean isReplaced = slots.equals(taken);
         if (myPrimary.slots.isEmpty() && (isReplaced || ports.settings().replicasMigrate())) {
             role.follow(successor(myPrimary, by));
-        } else if (members.myself().isPrimary()) {
-            members.lost.or(taken);
+        } else if (nodes.myself().isPrimary()) {
+            nodes.lost.or(taken);
         }
     }
 
     /** A node with an outdated view can lose its last slots to another shard, although its own has a new primary. */
-    private Member successor(Member former, Member lastTaker) {
+    private KnownNode successor(KnownNode former, KnownNode lastTaker) {
         return lastTaker.shard().equals(former.shard())
                 ? lastTaker
-                : members.others().stream()
-                        .filter(member -> member.isVoter() && member.shard().equals(former.shard()))
+                : nodes.others().stream()
+                        .filter(node -> node.isVotingPrimary() && node.shard().equals(former.shard()))
                         .findFirst()
                         .orElse(lastTaker);
     }
@@ -105,8 +105,8 @@ final class SlotClaims {
      * mistaken for an import.
      */
     void dropLost() {
-        BitSet now = (BitSet) members.lost.clone();
-        if (members.myself().isPrimary()) {
+        BitSet now = (BitSet) nodes.lost.clone();
+        if (nodes.myself().isPrimary()) {
             now.or(ports.slots().lost()); // A former primary may have started the deletion.
         }
         now.andNot(dropping);
@@ -116,20 +116,20 @@ final class SlotClaims {
         for (int slot = now.nextSetBit(0); slot >= 0; slot = now.nextSetBit(slot + 1)) {
             if (ports.slots().keysIn(slot) == 0 && !ports.slots().lost().get(slot)) {
                 now.clear(slot);
-                members.lost.clear(slot);
+                nodes.lost.clear(slot);
             }
         }
         if (!now.isEmpty()) {
             drop(now, () -> {
-                members.lost.andNot(now);
-                members.touch();
+                nodes.lost.andNot(now);
+                nodes.touch();
             });
         }
     }
 
     /** Returns whether the slot's keys are scheduled for deletion. */
     boolean isLost(int slot) {
-        return members.lost.get(slot);
+        return nodes.lost.get(slot);
     }
 
     /** Deletes the keys of these slots. The slots cannot be assigned to this node until that completes. */
@@ -152,12 +152,12 @@ final class SlotClaims {
      * from the primary. Once that has failed, other nodes correct it, so that it does not take over without the most
      * recently added slots.
      */
-    void correct(Member sender, @Nullable Member primary, long epoch, BitSet slots) {
+    void correct(KnownNode sender, @Nullable KnownNode primary, long epoch, BitSet slots) {
         if (slots.equals(primary == null ? sender.slots : primary.slots)) {
             return;
         }
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-            Member owner = members.owner(slot);
+            KnownNode owner = nodes.owner(slot);
             if (owner == null || owner == sender || (owner == primary && !owner.is(NodeFlag.FAILED))) {
                 continue;
             }
@@ -169,12 +169,12 @@ final class SlotClaims {
     }
 
     /** Resolves a config epoch collision between two primaries: the one with the smaller ID takes a new epoch. */
-    void resolveEpochCollision(Member sender, long epoch) {
-        Member myself = members.myself();
+    void resolveEpochCollision(KnownNode sender, long epoch) {
+        KnownNode myself = nodes.myself();
         if (sender.isPrimary()
                 && myself.isPrimary()
                 && epoch == myself.configEpoch()
-                && !members.isHandingOverSynchronously()
+                && !nodes.isHandingOverSynchronously()
                 && myself.id().compareTo(sender.id()) < 0) {
             nextEpoch();
             LOG.info("config epoch collision resolved epoch={}", myself.configEpoch());
@@ -183,8 +183,8 @@ final class SlotClaims {
 
     /** Takes a config epoch higher than all known epochs, without an election. */
     void nextEpoch() {
-        members.currentEpoch(members.currentEpoch() + 1);
-        members.myself().configEpoch(members.currentEpoch());
-        members.bind();
+        nodes.currentEpoch(nodes.currentEpoch() + 1);
+        nodes.myself().configEpoch(nodes.currentEpoch());
+        nodes.bind();
     }
 }

@@ -44,7 +44,7 @@ final class StepDown {
     /** The replicas of a silent primary reconnect, and so send a message, about once per node timeout. */
     private static final int HEARD_TIMEOUTS = 2;
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Electorate electorate;
     private final ManualFailover manualFailover;
@@ -53,12 +53,12 @@ final class StepDown {
     private long enteredMillis;
 
     StepDown(
-            Members members,
+            KnownNodes nodes,
             NodePorts ports,
             Electorate electorate,
             ManualFailover manualFailover,
             ShardReports shard) {
-        this.members = members;
+        this.nodes = nodes;
         this.ports = ports;
         this.electorate = electorate;
         this.manualFailover = manualFailover;
@@ -72,7 +72,7 @@ final class StepDown {
     void tick() {
         long timeout = ports.settings().timeoutMillis();
         boolean hasFault = !ports.isLoading() && ports.stuckMillis() > timeout;
-        List<Member> successors = hasFault && members.myself().isVoter() ? successors() : List.of();
+        List<KnownNode> successors = hasFault && nodes.myself().isVotingPrimary() ? successors() : List.of();
         long elapsed = ports.nowMillis() - enteredMillis;
         if (successors.isEmpty()) {
             enter(State.SERVING);
@@ -101,8 +101,8 @@ final class StepDown {
     }
 
     /** Redis and Valkey ignore such an offer, and a slot handover must end first. */
-    private void handOver(List<Member> successors) {
-        if (!manualFailover.hasSuccessor() && members.replicated.targets().isEmpty()) {
+    private void handOver(List<KnownNode> successors) {
+        if (!manualFailover.hasSuccessor() && nodes.replicated.targets().isEmpty()) {
             successors.stream()
                     .filter(replica -> !replica.isForeign())
                     .max(Resignation.PREFERENCE)
@@ -111,7 +111,7 @@ final class StepDown {
     }
 
     private void giveUpHandover() {
-        if (electorate.isByMembers() || !electorate.hasTooFewPrimaries()) {
+        if (electorate.doMembersVote() || !electorate.hasTooFewPrimaries()) {
             manualFailover.end();
             enter(State.SILENT);
         } else {
@@ -120,10 +120,10 @@ final class StepDown {
     }
 
     /** Returns the replicas whose storage works, or none if they could not elect one of them and commit its writes. */
-    private List<Member> successors() {
+    private List<KnownNode> successors() {
         long oldestMillis =
                 ports.nowMillis() - HEARD_TIMEOUTS * ports.settings().timeoutMillis();
-        List<Member> sound = members.replicasOf(members.myself()).stream()
+        List<KnownNode> sound = nodes.replicasOf(nodes.myself()).stream()
                 .filter(replica -> !replica.isFailing() && replica.canLead && !replica.is(NodeFlag.NO_FAILOVER))
                 .filter(replica -> Math.max(replica.heardMillis, replica.stateMillis) > oldestMillis)
                 .toList();
@@ -132,14 +132,14 @@ final class StepDown {
         if (!own.isSynchronous() || membership == null) {
             return sound;
         }
-        List<Member> intact = sound.stream()
+        List<KnownNode> intact = sound.stream()
                 .filter(replica -> membership.contains(replica.id()) && isIntact(replica))
                 .toList();
-        Set<String> ids = intact.stream().map(Member::id).collect(Collectors.toSet());
+        Set<String> ids = intact.stream().map(KnownNode::id).collect(Collectors.toSet());
         return membership.canDoWith(ids) ? intact : List.of();
     }
 
-    private boolean isIntact(Member replica) {
+    private boolean isIntact(KnownNode replica) {
         ShardState recent = shard.recent(replica);
         return recent != null
                 && !recent.report().mayHaveLostTail()

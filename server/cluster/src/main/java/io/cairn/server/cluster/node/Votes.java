@@ -17,18 +17,18 @@ final class Votes {
     private static final Logger LOG = LoggerFactory.getLogger(Votes.class);
     private static final int PAUSE_TIMEOUTS = 2;
 
-    private final Members members;
+    private final KnownNodes nodes;
     private final NodePorts ports;
     private final Messenger messenger;
 
-    Votes(Members members, NodePorts ports, Messenger messenger) {
-        this.members = members;
+    Votes(KnownNodes nodes, NodePorts ports, Messenger messenger) {
+        this.nodes = nodes;
         this.ports = ports;
         this.messenger = messenger;
     }
 
-    void asked(Member candidate, Header request) {
-        if (!members.myself().isVoter() && !request.marks().contains(Header.Mark.BY_MEMBERS)) {
+    void asked(KnownNode candidate, Header request) {
+        if (!nodes.myself().isVotingPrimary() && !request.marks().contains(Header.Mark.BY_MEMBERS)) {
             return;
         }
         String refusal = refuses(candidate, request);
@@ -37,24 +37,24 @@ final class Votes {
                     "failover vote denied candidate={} epoch={} reason={}", candidate, request.currentEpoch(), refusal);
             return;
         }
-        Member former = candidate.primary();
+        KnownNode former = candidate.primary();
         if (former != null) {
             former.votedMillis = ports.nowMillis();
         }
-        members.lastVoteEpoch = members.currentEpoch();
-        members.bind();
+        nodes.lastVoteEpoch = nodes.currentEpoch();
+        nodes.bind();
         messenger.plain(candidate, BusMessage.Type.AUTH_ACK);
-        LOG.info("failover vote granted candidate={} epoch={}", candidate, members.currentEpoch());
+        LOG.info("failover vote granted candidate={} epoch={}", candidate, nodes.currentEpoch());
     }
 
-    private @Nullable String refuses(Member candidate, Header request) {
-        Member former = candidate.primary();
+    private @Nullable String refuses(KnownNode candidate, Header request) {
+        KnownNode former = candidate.primary();
         // An election in the other shard raises the current epoch, but does not compete with one by members.
-        boolean isByMembers = request.marks().contains(Header.Mark.BY_MEMBERS);
-        if (request.currentEpoch() < members.currentEpoch() && !isByMembers) {
-            return "stale epoch, the current epoch is " + members.currentEpoch();
+        boolean doMembersVote = request.marks().contains(Header.Mark.BY_MEMBERS);
+        if (request.currentEpoch() < nodes.currentEpoch() && !doMembersVote) {
+            return "stale epoch, the current epoch is " + nodes.currentEpoch();
         }
-        if (members.lastVoteEpoch >= request.currentEpoch()) {
+        if (nodes.lastVoteEpoch >= request.currentEpoch()) {
             return "already voted in this epoch";
         }
         if (candidate.isPrimary() || former == null) {
@@ -62,20 +62,20 @@ final class Votes {
         }
         long timeout = ports.settings().timeoutMillis();
         boolean isWitness =
-                isByMembers && !candidate.shard().equals(members.myself().shard());
+                doMembersVote && !candidate.shard().equals(nodes.myself().shard());
         boolean hasFailed =
-                isByMembers ? isWitness || former.isLost(ports.nowMillis(), timeout) : former.is(NodeFlag.FAILED);
+                doMembersVote ? isWitness || former.isLost(ports.nowMillis(), timeout) : former.is(NodeFlag.FAILED);
         if (!hasFailed && !request.marks().contains(Header.Mark.FORCE_ACK)) {
             return "its primary has not failed";
         }
         long sinceMillis = ports.nowMillis() - former.votedMillis;
-        if (sinceMillis < PAUSE_TIMEOUTS * timeout && !isByMembers) { // Members pause their pre-votes instead.
+        if (sinceMillis < PAUSE_TIMEOUTS * timeout && !doMembersVote) { // Members pause their pre-votes instead.
             return "voted for this shard " + sinceMillis + " ms ago";
         }
         for (int slot = request.slots().nextSetBit(0);
                 slot >= 0;
                 slot = request.slots().nextSetBit(slot + 1)) {
-            Member owner = members.owner(slot);
+            KnownNode owner = nodes.owner(slot);
             if (owner != null && owner.configEpoch() > request.configEpoch()) {
                 return "slot " + slot + " has an owner with epoch " + owner.configEpoch();
             }

@@ -178,7 +178,7 @@ class ClusterSimulationTest {
     }
 
     private static boolean isPrimary(SimulatedNode node) {
-        return node.machine().members().myself().isPrimary();
+        return node.machine().nodes().myself().isPrimary();
     }
 
     /** Its primary works, but is not asked: the others' votes count. */
@@ -340,7 +340,7 @@ class ClusterSimulationTest {
     }
 
     private static boolean seesFailure(SimulatedNode node) {
-        return node.machine().members().all().stream().anyMatch(member -> member.is(NodeFlag.FAILED));
+        return node.machine().nodes().all().stream().anyMatch(member -> member.is(NodeFlag.FAILED));
     }
 
     /** No majority is left that could vote. */
@@ -636,20 +636,20 @@ class ClusterSimulationTest {
                     reachedMillis[node.number][other.number] = now;
                 }
             }
-            if (isRunning && node.machine().members().myself().isVoter() && !hasReachedMajority(world, node)) {
+            if (isRunning && node.machine().nodes().myself().isVotingPrimary() && !hasReachedMajority(world, node)) {
                 assertTrue(
                         node.topology().state() != Topology.State.OK,
                         () -> "node " + node.number + " is apart from the majority and should refuse writes at " + now
-                                + "\n" + NodesText.write(node.machine().members(), false, node.clock));
+                                + "\n" + NodesText.write(node.machine().nodes(), false, node.clock));
             }
         }
     }
 
     private boolean hasReachedMajority(SimulatedWorld world, SimulatedNode node) {
         long since = world.nowMillis() - 2 * SimulatedNode.TIMEOUT_MILLIS - GRACE_MILLIS;
-        List<String> voters = node.machine().members().all().stream()
-                .filter(Member::isVoter)
-                .map(Member::id)
+        List<String> voters = node.machine().nodes().all().stream()
+                .filter(KnownNode::isVotingPrimary)
+                .map(KnownNode::id)
                 .toList();
         return world.nodes.stream()
                         .filter(other -> voters.contains(other.id()))

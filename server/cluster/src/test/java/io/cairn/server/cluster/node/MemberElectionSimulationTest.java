@@ -42,9 +42,9 @@ class MemberElectionSimulationTest {
         return node(number).topology().myself().primaryId() == null;
     }
 
-    private Member view(int observer, int number) {
+    private KnownNode view(int observer, int number) {
         return Objects.requireNonNull(
-                node(observer).machine().members().find(node(number).id()));
+                node(observer).machine().nodes().find(node(number).id()));
     }
 
     private List<Epoch> fences() {

@@ -24,14 +24,14 @@ class NodesTextTest {
                     + "3333333333333333333333333333333333333333 10.0.0.3:6379@16379 slave " + TWO + " 0 5 4 connected\n"
                     + "vars currentEpoch 7 lastVoteEpoch 6\n";
 
-    private static Members read(String text) throws NodesText.CorruptException {
+    private static KnownNodes read(String text) throws NodesText.CorruptException {
         return Objects.requireNonNull(NodesText.read(text, 1));
     }
 
     @Test
     void readsWhatRedisWrites() throws NodesText.CorruptException {
-        Members members = read(REDIS);
-        Member second = Objects.requireNonNull(members.find(TWO));
+        KnownNodes members = read(REDIS);
+        KnownNode second = Objects.requireNonNull(members.find(TWO));
         assertEquals(ONE, members.myself().id());
         assertEquals(5462, members.myself().slots.cardinality());
         assertEquals("db2.example", second.hostname());
@@ -46,17 +46,17 @@ class NodesTextTest {
 
     @Test
     void readsWhatItWrites() throws NodesText.CorruptException {
-        Members members = read(REDIS);
-        Member second = Objects.requireNonNull(members.find(TWO));
+        KnownNodes members = read(REDIS);
+        KnownNode second = Objects.requireNonNull(members.find(TWO));
         members.lost.set(8000, 8002);
         members.lost.set(9000);
         second.foreign(true);
-        members.given.put(12, new Members.Given(second, 2));
-        members.given.put(13, new Members.Given(second, 3));
-        members.given.put(14, new Members.Given(second, 3));
-        members.given.put(7000, new Members.Given(second, 3));
+        members.given.put(12, new KnownNodes.Given(second, 2));
+        members.given.put(13, new KnownNodes.Given(second, 3));
+        members.given.put(14, new KnownNodes.Given(second, 3));
+        members.given.put(7000, new KnownNodes.Given(second, 3));
         String text = NodesText.write(members, false, TestClock.stopped(1));
-        Members again = read(text);
+        KnownNodes again = read(text);
         assertEquals(text, NodesText.write(again, false, TestClock.stopped(1)));
         assertEquals(members.lost, again.lost);
         assertTrue(Objects.requireNonNull(again.find(TWO)).isForeign());
@@ -79,7 +79,7 @@ class NodesTextTest {
     @Test
     void derivesMissingEpochsFromTheNodeLines() throws NodesText.CorruptException {
         String vars = "vars currentEpoch 7 lastVoteEpoch 6\n";
-        Members members = read(REDIS.replace(vars, ""));
+        KnownNodes members = read(REDIS.replace(vars, ""));
         assertEquals(4, members.currentEpoch());
         assertEquals(4, members.lastVoteEpoch);
         members = read(REDIS.replace(vars, "vars currentEpoch 9"));

@@ -165,7 +165,7 @@ final class SimulatedCluster {
 
     /** Kills a primary with slots, and waits until another node of its shard has committed a write. */
     SimulatedNode failOver(SimulatedNode primary) {
-        int slot = primary.machine().members().myself().slots.nextSetBit(0);
+        int slot = primary.machine().nodes().myself().slots.nextSetBit(0);
         primary.crash();
         await(
                 "a successor accepts writes",

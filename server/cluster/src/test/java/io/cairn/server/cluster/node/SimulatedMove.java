@@ -30,7 +30,7 @@ final class SimulatedMove {
     private final long targetLife;
     private List<SimulatedNode.Write> sent = List.of();
     private long askedMillis;
-    private Members.@Nullable Given given;
+    private KnownNodes.@Nullable Given given;
     private boolean isSent;
     private boolean isDecided;
     private Runnable claimed = () -> {};
@@ -69,7 +69,7 @@ final class SimulatedMove {
                 slots.set(slot);
             }
         }
-        Members known = source.machine().members();
+        KnownNodes known = source.machine().nodes();
         boolean areLast = slots.cardinality() == known.myself().slots.cardinality() - known.given.size();
         if (!slots.isEmpty() && (mayBeLast || !areLast)) {
             new SimulatedMove(world, source, target, slots).give();
@@ -131,7 +131,7 @@ final class SimulatedMove {
     private void await(BooleanSupplier condition, Runnable then) {
         if (source.life() != sourceLife
                 || target.life() != targetLife
-                || !target.machine().members().myself().isPrimary()
+                || !target.machine().nodes().myself().isPrimary()
                 || !isStillGiven()
                 || world.nowMillis() - askedMillis > TIMEOUT_MILLIS) {
             isDecided = true;
@@ -143,8 +143,8 @@ final class SimulatedMove {
     }
 
     /** What the source knows of these slots, if it has given them. */
-    private Members.@Nullable Given given() {
-        return source.machine().members().given.get(slots.nextSetBit(0));
+    private KnownNodes.@Nullable Given given() {
+        return source.machine().nodes().given.get(slots.nextSetBit(0));
     }
 
     private void arrive() {
@@ -245,7 +245,7 @@ final class SimulatedMove {
 
     /** Another move may have given them since. */
     private boolean isStillGiven() {
-        Members.Given now = given();
+        KnownNodes.Given now = given();
         return now != null
                 && given != null
                 && now.epoch() == given.epoch()

@@ -136,10 +136,10 @@ final class SimulatedNode implements NodePorts {
         long mine = life;
         isPaused = false;
         isLoading = true;
-        Members members;
+        KnownNodes members;
         try {
-            Members known = NodesText.read(saved, world.nowMillis());
-            members = known == null ? new Members(Members.newId(world.random), world.nowMillis()) : known;
+            KnownNodes known = NodesText.read(saved, world.nowMillis());
+            members = known == null ? new KnownNodes(KnownNodes.newId(world.random), world.nowMillis()) : known;
         } catch (NodesText.CorruptException e) {
             throw new AssertionError(saved, e);
         }
@@ -555,9 +555,9 @@ final class SimulatedNode implements NodePorts {
                 if (isSynchronous()) {
                     replication.promote(promotion);
                 }
-                boolean wasReplica = machine().members().myself().isReplica();
+                boolean wasReplica = machine().nodes().myself().isReplica();
                 promoted.run();
-                Member myself = machine().members().myself();
+                KnownNode myself = machine().nodes().myself();
                 if (isSynchronous() && wasReplica && myself.isPrimary() && !(promotion instanceof Promotion.Forced)) {
                     world.elected(this, myself.configEpoch());
                 }

@@ -315,7 +315,7 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
 
     @Override
     public String newId() {
-        return Members.newId(world.random);
+        return KnownNodes.newId(world.random);
     }
 
     @Override

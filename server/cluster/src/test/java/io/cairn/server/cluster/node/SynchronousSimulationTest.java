@@ -124,7 +124,7 @@ class SynchronousSimulationTest {
     @Seeded(runs = 3)
     void forcedPromotionDoesNotRelyOnAnOutdatedReport(long seed) {
         create(new Random(seed), 2, 1);
-        Member other = Objects.requireNonNull(node(3).machine().members().find(node(6).id()));
+        KnownNode other = Objects.requireNonNull(node(3).machine().nodes().find(node(6).id()));
         long reported = other.stateMillis;
         cluster.await("a report arrives", () -> other.stateMillis > reported);
         cluster.run(200);

@@ -22,19 +22,19 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
-final class Members {
+final class KnownNodes {
     private static final int ID_CHARS = 40;
 
     /**
      * A pending slot handover, which survives a restart. The target may claim the slot at any time, with an epoch
      * higher than {@code epoch}, the owner's epoch at the handover.
      */
-    record Given(Member to, long epoch) {}
+    record Given(KnownNode to, long epoch) {}
 
-    private final Map<String, Member> byId = new LinkedHashMap<>();
-    private final @Nullable Member[] owners = new Member[Topology.SLOTS];
+    private final Map<String, KnownNode> byId = new LinkedHashMap<>();
+    private final @Nullable KnownNode[] owners = new KnownNode[Topology.SLOTS];
     private final Map<String, Long> bannedUntilMillis = new HashMap<>();
-    private final Member myself;
+    private final KnownNode myself;
     private Topology.State state = Topology.State.JOINING;
     private long currentEpoch;
     private boolean isChanged = true;
@@ -44,10 +44,10 @@ final class Members {
     final BitSet doubtful = new BitSet(Topology.SLOTS);
 
     /** The migrating slots, each with its target node. */
-    final Map<Integer, Member> migrating = new TreeMap<>();
+    final Map<Integer, KnownNode> migrating = new TreeMap<>();
 
     /** The importing slots, each with its source node. */
-    final Map<Integer, Member> importing = new TreeMap<>();
+    final Map<Integer, KnownNode> importing = new TreeMap<>();
 
     /** Slots that another node has taken over and whose keys have yet to be deleted here. */
     final BitSet lost = new BitSet(Topology.SLOTS);
@@ -56,7 +56,7 @@ final class Members {
     final Map<Integer, Given> given = new TreeMap<>();
 
     /** The first slot of each handover that this node is about to claim, with its source node. */
-    final Map<Integer, Member> claiming = new TreeMap<>();
+    final Map<Integer, KnownNode> claiming = new TreeMap<>();
 
     /** Slots that this node has taken over but not yet announced. */
     final BitSet taken = new BitSet(Topology.SLOTS);
@@ -68,8 +68,8 @@ final class Members {
     long lastVoteEpoch;
 
     /** Creates the state of a node that knows no other nodes. */
-    Members(String myId, long nowMillis) {
-        myself = new Member(myId, nowMillis, this::touch);
+    KnownNodes(String myId, long nowMillis) {
+        myself = new KnownNode(myId, nowMillis, this::touch);
         myself.set(NodeFlag.MYSELF, true);
         myself.bePrimary();
         byId.put(myId, myself);
@@ -109,7 +109,7 @@ final class Members {
         return was;
     }
 
-    Member myself() {
+    KnownNode myself() {
         return myself;
     }
 
@@ -117,71 +117,71 @@ final class Members {
      * Returns the primary of this node's shard, which may be this node; null for a replica whose primary is unknown.
      */
     @Nullable
-    Member myPrimary() {
+    KnownNode myPrimary() {
         return myself.isPrimary() ? myself : myself.primary();
     }
 
     /** Returns whether this node has lost its primary. After a vote, it gives that candidate a node timeout to take over. */
     boolean seeksSuccessor(long nowMillis, long timeoutMillis) {
-        Member primary = myself.primary();
+        KnownNode primary = myself.primary();
         return primary != null
                 && primary.isLost(nowMillis, timeoutMillis)
                 && nowMillis - primary.votedMillis > timeoutMillis;
     }
 
-    Collection<Member> all() {
+    Collection<KnownNode> all() {
         return byId.values();
     }
 
     /** Returns all nodes except this one. */
-    List<Member> others() {
-        List<Member> others = new ArrayList<>(byId.values());
+    List<KnownNode> others() {
+        List<KnownNode> others = new ArrayList<>(byId.values());
         others.remove(myself);
         return others;
     }
 
     @Nullable
-    Member find(String id) {
+    KnownNode find(String id) {
         return byId.get(id);
     }
 
-    Member add(String id, long nowMillis) {
-        Member member = new Member(id, nowMillis, this::touch);
-        byId.put(id, member);
+    KnownNode add(String id, long nowMillis) {
+        KnownNode node = new KnownNode(id, nowMillis, this::touch);
+        byId.put(id, node);
         touch();
-        return member;
+        return node;
     }
 
-    void rename(Member member, String id) {
-        byId.remove(member.id());
-        member.id(id);
-        byId.put(id, member);
+    void rename(KnownNode node, String id) {
+        byId.remove(node.id());
+        node.id(id);
+        byId.put(id, node);
     }
 
-    void remove(Member gone) {
+    void remove(KnownNode gone) {
         gone.unlink();
         if (gone.inbound != null) {
-            gone.inbound.member = null;
+            gone.inbound.node = null;
         }
         byId.remove(gone.id());
         for (int slot = gone.slots.nextSetBit(0); slot >= 0; slot = gone.slots.nextSetBit(slot + 1)) {
             owners[slot] = null;
         }
-        migrating.values().removeIf(member -> member == gone);
-        importing.values().removeIf(member -> member == gone);
+        migrating.values().removeIf(node -> node == gone);
+        importing.values().removeIf(node -> node == gone);
         given.values().removeIf(slot -> slot.to() == gone);
-        for (Member member : byId.values()) {
-            member.reports.remove(gone);
-            if (member.primary() == gone) {
-                member.beReplica(null);
+        for (KnownNode node : byId.values()) {
+            node.reports.remove(gone);
+            if (node.primary() == gone) {
+                node.beReplica(null);
             }
         }
         touch();
     }
 
     /** Returns whether a handover of slots to the node is pending. */
-    boolean mayTake(Member member) {
-        return given.values().stream().anyMatch(slot -> slot.to() == member);
+    boolean mayTake(KnownNode node) {
+        return given.values().stream().anyMatch(slot -> slot.to() == node);
     }
 
     /**
@@ -209,13 +209,13 @@ final class Members {
     }
 
     @Nullable
-    Member owner(int slot) {
+    KnownNode owner(int slot) {
         return owners[slot];
     }
 
     /** Assigns the slot to a node, or unassigns it if {@code next} is null. */
-    void own(int slot, @Nullable Member next) {
-        Member former = owners[slot];
+    void own(int slot, @Nullable KnownNode next) {
+        KnownNode former = owners[slot];
         doubtful.clear(slot);
         if (former == next) {
             return;
@@ -239,21 +239,21 @@ final class Members {
     }
 
     /** Assigns all slots of one node to another, or unassigns them if {@code next} is null. */
-    void ownAll(Member former, @Nullable Member next) {
+    void ownAll(KnownNode former, @Nullable KnownNode next) {
         for (int slot = former.slots.nextSetBit(0); slot >= 0; slot = former.slots.nextSetBit(slot + 1)) {
             own(slot, next);
         }
     }
 
-    List<Member> replicasOf(Member primary) {
+    List<KnownNode> replicasOf(KnownNode primary) {
         return byId.values().stream()
-                .filter(member -> member.isReplica() && member.primary() == primary)
+                .filter(node -> node.isReplica() && node.primary() == primary)
                 .toList();
     }
 
     /** Returns the number of votes that form a majority. */
     int majority() {
-        return (int) byId.values().stream().filter(Member::isVoter).count() / 2 + 1;
+        return (int) byId.values().stream().filter(KnownNode::isVotingPrimary).count() / 2 + 1;
     }
 
     long currentEpoch() {
@@ -281,9 +281,9 @@ final class Members {
     Topology topology() {
         List<ClusterNode> nodes = new ArrayList<>(byId.size());
         Map<String, BitSet> slots = new HashMap<>();
-        for (Member member : byId.values()) {
-            nodes.add(member.published());
-            slots.put(member.id(), member.slots);
+        for (KnownNode node : byId.values()) {
+            nodes.add(node.published());
+            slots.put(node.id(), node.slots);
         }
         BitSet held = (BitSet) taken.clone();
         given.keySet().forEach(held::set);
@@ -312,22 +312,22 @@ final class Members {
     /** Continues the key-by-key migrations of the former primary, after this node has taken over its slots. */
     void inheritOpenSlots() {
         replicated.migrating().forEach((slot, id) -> {
-            Member target = find(id);
+            KnownNode target = find(id);
             if (target != null && owner(slot) == myself) {
                 migrating.put(slot, target);
             }
         });
         replicated.importing().forEach((slot, id) -> {
-            Member source = find(id);
+            KnownNode source = find(id);
             if (source != null && owner(slot) != myself) {
                 importing.put(slot, source);
             }
         });
     }
 
-    private static Map<Integer, String> ids(Map<Integer, Member> slots) {
+    private static Map<Integer, String> ids(Map<Integer, KnownNode> slots) {
         Map<Integer, String> ids = new HashMap<>();
-        slots.forEach((slot, member) -> ids.put(slot, member.id()));
+        slots.forEach((slot, node) -> ids.put(slot, node.id()));
         return ids;
     }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
  */
-final class Member {
+final class KnownNode {
     private final Runnable changed;
     private final EnumSet<NodeFlag> flags = EnumSet.noneOf(NodeFlag.class);
     private String id;
@@ -28,15 +28,15 @@ final class Member {
     private int busPort;
     private String hostname = "";
     private @Nullable String shard;
-    private @Nullable Member primary;
+    private @Nullable KnownNode primary;
     private long configEpoch;
     private boolean isForeign;
 
-    /** The slots that it owns; maintained by {@link Members}. */
+    /** The slots that it owns; maintained by {@link KnownNodes}. */
     final BitSet slots = new BitSet(Topology.SLOTS);
 
     /** The failure reports about this node: the time of each report in milliseconds, by reporter. */
-    final Map<Member, Long> reports = new HashMap<>();
+    final Map<KnownNode, Long> reports = new HashMap<>();
 
     /** The outgoing link. */
     @Nullable
@@ -98,7 +98,7 @@ final class Member {
         return pongReceivedMillis == 0 ? 0 : clock.toWallMillis(pongReceivedMillis);
     }
 
-    Member(String id, long nowMillis, Runnable changed) {
+    KnownNode(String id, long nowMillis, Runnable changed) {
         this.id = id;
         this.createdMillis = nowMillis;
         this.changed = changed;
@@ -159,13 +159,13 @@ final class Member {
         }
     }
 
-    /** Returns whether it votes in elections and counts toward the majority. */
-    boolean isVoter() {
+    /** Returns whether it is a primary with slots. These vote, unless {@linkplain Electorate the members of a shard do}. */
+    boolean isVotingPrimary() {
         return isPrimary() && !slots.isEmpty();
     }
 
     @Nullable
-    Member primary() {
+    KnownNode primary() {
         return primary;
     }
 
@@ -183,7 +183,7 @@ final class Member {
     /**
      * @param of the primary, or null if it is not known yet
      */
-    void beReplica(@Nullable Member of) {
+    void beReplica(@Nullable KnownNode of) {
         if (!isReplica() || primary != of) {
             flags.remove(NodeFlag.PRIMARY);
             flags.add(NodeFlag.REPLICA);
