@@ -1,6 +1,7 @@
 package io.cairn.bench.micro;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.snapshot.rdb.RdbEvents;
@@ -93,6 +94,11 @@ public class Snapshots {
         @Override
         public void string(int db, byte[] key, long expireAtMillis, byte[] content) {
             bytes += key.length + content.length;
+        }
+
+        @Override
+        public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) {
+            bytes += key.length;
         }
 
         @Override

@@ -12,8 +12,8 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.rocks.FileChecksums;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.Libraries;
-import io.cairn.engine.types.StoredValues;
 import io.cairn.wal.LocalFiles;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
@@ -206,7 +206,7 @@ public final class Checkpoint implements Closeable {
                 if (!continues.test(key)) {
                     return key;
                 }
-                StoredValues.drain(db, key, rows.value(), view, sink);
+                DataTypes.drain(db, key, rows.value(), view, sink);
             }
         }
         return null;

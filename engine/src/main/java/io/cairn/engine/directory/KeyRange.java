@@ -1,14 +1,13 @@
 package io.cairn.engine.directory;
 
 import io.cairn.engine.entry.EntrySink;
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CountedCursor;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
-import io.cairn.engine.types.StoredValues;
+import io.cairn.engine.types.DataTypes;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +43,7 @@ public final class KeyRange {
     public void drain(Key key, EntrySink sink) throws IOException {
         rowsRead++;
         RowView elements = MetaRow.inRows(key.row()) ? new CountingView(key) : view;
-        StoredValues.drain(key.db(), key.name(), key.row(), elements, sink);
+        DataTypes.drain(key.db(), key.name(), key.row(), elements, sink);
     }
 
     /** The work that {@link #drain} has done so far, in the unit of {@link Checkpoint#estimatedRows}. */
@@ -57,7 +56,7 @@ public final class KeyRange {
         private final Family counted;
 
         CountingView(Key key) {
-            counted = MetaRow.type(key.row()) == ValueType.ZSET ? Family.SCORES : Family.ROWS;
+            counted = DataTypes.of(key.row()).drainedFamily();
         }
 
         @Override

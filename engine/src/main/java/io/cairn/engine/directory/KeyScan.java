@@ -1,6 +1,5 @@
 package io.cairn.engine.directory;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.SystemRows;
@@ -9,8 +8,7 @@ import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
-import io.cairn.engine.types.StoredValues;
-import io.cairn.engine.types.string.Strings;
+import io.cairn.engine.types.DataTypes;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
@@ -93,10 +91,8 @@ public final class KeyScan implements AutoCloseable {
         if (!MetaRow.inRows(row)) {
             return bytes;
         }
-        return bytes
-                + (MetaRow.type(row) == ValueType.STRING
-                        ? Strings.length(row)
-                        : ELEMENT_BYTES * StoredValues.count(row));
+        long known = DataTypes.of(row).bytes(row);
+        return bytes + (known >= 0 ? known : ELEMENT_BYTES * DataTypes.count(row));
     }
 
     private void closeCursor() {

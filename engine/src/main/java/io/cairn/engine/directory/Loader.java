@@ -2,6 +2,7 @@ package io.cairn.engine.directory;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.KeyAccess;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.KeyHash;
@@ -12,9 +13,10 @@ import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowSink;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.Libraries;
-import io.cairn.engine.types.StoredValues;
 import io.cairn.engine.types.element.CollectionLoader;
+import io.cairn.engine.types.string.Strings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -79,23 +81,24 @@ public final class Loader implements EntrySink {
 
     @Override
     public void string(int db, byte[] key, long expireAtMillis, byte[] value) {
-        put(db, key, StoredValues.string(expireAtMillis, value, batch, this::newVersion));
+        put(db, key, Strings.load(batch, this::newVersion, expireAtMillis, value));
     }
 
     @Override
     public void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value) throws IOException {
-        byte[] row = StoredValues.longString(expireAtMillis, length, value, newVersion(), (chunkKey, chunk) -> {
-            batch.put(Family.ROWS, chunkKey, chunk);
-            wrote(chunk.length);
-        });
-        put(db, key, row);
+        put(db, key, Strings.load(newVersion(), length, value, expireAtMillis, this::putRow));
+    }
+
+    @Override
+    public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) throws IOException {
+        put(db, key, DataTypes.module(type).load(value, expireAtMillis, this::newVersion, this::putRow));
     }
 
     @Override
     public void begin(int db, byte[] key, long expireAtMillis, ValueType type, long count) {
         this.db = db;
         this.key = key;
-        open = StoredValues.loader(type, count, expireAtMillis, limits, batch, this::newVersion);
+        open = DataTypes.collection(type).loader(count, expireAtMillis, limits, batch, this::newVersion);
     }
 
     @Override
@@ -186,6 +189,11 @@ public final class Loader implements EntrySink {
         }
         state.loaded(toDb, toKey, due != MetaRow.NO_EXPIRY);
         wrote(row.length + toKey.length);
+    }
+
+    private void putRow(byte[] rowKey, byte[] value) {
+        batch.put(Family.ROWS, rowKey, value);
+        wrote(value.length);
     }
 
     private void wrote(int bytes) {

@@ -10,7 +10,7 @@ import java.util.BitSet;
  * Receives complete keys, one at a time.
  *
  * <pre>
- *   calls := ( string | longString | begin ( element | pair | scored | part )* end
+ *   calls := ( string | longString | module | begin ( element | pair | scored | part )* end
  *            | beginTimedHash timedPair* end | library | arriving | accessed )*
  * </pre>
  *
@@ -45,8 +45,11 @@ public interface EntrySink {
         string(db, key, expireAtMillis, whole);
     }
 
+    /** Receives a key of any module type. The sink reads the value during the call and need not read all of it. */
+    void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) throws IOException;
+
     /**
-     * Begins a non-string key with {@code count} elements. The count is at least one, except for a stream. It is
+     * Begins a collection with {@code count} elements. The count is at least one, except for a stream. It is
      * {@link #UNKNOWN_COUNT} only for very long lists and for streams read from an RDB file. The count may come from
      * untrusted input and must not size an unbounded allocation.
      */
@@ -110,6 +113,16 @@ public interface EntrySink {
         public void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value)
                 throws IOException {
             value.transferTo(OutputStream.nullOutputStream());
+        }
+
+        @Override
+        public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value)
+                throws IOException {
+            for (ModuleValue.Field field = value.next(); field != null; field = value.next()) {
+                if (field instanceof ModuleValue.Text text) {
+                    text.bytes().transferTo(OutputStream.nullOutputStream());
+                }
+            }
         }
 
         @Override

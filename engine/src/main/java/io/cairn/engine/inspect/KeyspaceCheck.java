@@ -12,7 +12,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.engine.types.ValueCheck;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.element.CheckedRows;
 import io.cairn.engine.types.element.MultisetHash;
 import java.nio.BufferUnderflowException;
@@ -28,7 +28,7 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that the rows of a keyspace agree with each other: every value ({@link ValueCheck}), the key counts of each
+ * Checks that the rows of a keyspace agree with each other: every value ({@link DataTypes}), the key counts of each
  * database or slot, the expiry index, that heads and value rows are paired, and that every element row belongs to
  * exactly one key or to marked garbage.
  *
@@ -147,7 +147,7 @@ final class KeyspaceCheck {
                 if (state.hasSlots() && KeySlot.of(key) != space) {
                     throw new CorruptStoreException("it belongs to slot " + KeySlot.of(key));
                 }
-                long orphans = ValueCheck.check(complete(MetaKey.of(namespace, key), meta, values), rows);
+                long orphans = DataTypes.check(complete(MetaKey.of(namespace, key), meta, values), rows);
                 if (orphans > 0) {
                     report.add(
                             Finding.Kind.ORPHANED,

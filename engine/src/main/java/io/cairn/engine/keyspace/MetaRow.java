@@ -150,10 +150,7 @@ public final class MetaRow {
 
     /** Returns the version of a set, hash or sorted set in rows, or -1 for any other value. */
     public static long versionOfElements(byte[] row) {
-        return switch (type(row)) {
-            case SET, HASH, ZSET -> inRows(row) ? version(row) : -1;
-            default -> -1;
-        };
+        return type(row).hasMembers() && inRows(row) ? version(row) : -1;
     }
 
     /** Reads a big-endian long at offset {@code at} of the payload. */

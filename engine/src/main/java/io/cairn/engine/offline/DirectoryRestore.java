@@ -13,7 +13,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
-import io.cairn.engine.types.StoredValues;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.wal.LocalFiles;
 import io.cairn.wal.WalIdentity;
 import java.io.Closeable;
@@ -262,8 +262,7 @@ public final class DirectoryRestore implements Closeable {
                 } else if (db >= 0 && namespace != ofKey) { // the entry has only the earliest field's time
                     byte[] row = frozen.get(Family.META, SystemRows.meta(ofKey, key), ReadOptions.DISK);
                     if (row != null) {
-                        StoredValues.drain(
-                                db, key, row, frozen, new ExpiringFieldFilter(listener, afterMillis, toMillis));
+                        DataTypes.drain(db, key, row, frozen, new ExpiringFieldFilter(listener, afterMillis, toMillis));
                     }
                 }
             }

@@ -13,8 +13,8 @@ import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.SkippingCursor;
 import io.cairn.engine.rows.SplitRow;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.Libraries;
-import io.cairn.engine.types.StoredValues;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
@@ -110,7 +110,7 @@ public final class ReadableKeys {
                     ? rows.get(Family.META, metaKey, ReadOptions.DISK)
                     : scanned;
             if (row != null && MetaRow.inRows(row)) {
-                StoredValues.drain(db, key, row, rows, new EntrySink.Discarding());
+                DataTypes.drain(db, key, row, rows, new EntrySink.Discarding());
             }
         } catch (CorruptStoreException e) {
             lostBytes += KEY_BYTES + key.length;
@@ -124,7 +124,7 @@ public final class ReadableKeys {
             return;
         }
         if (row != null) {
-            StoredValues.drain(db, key, row, rows, sink);
+            DataTypes.drain(db, key, row, rows, sink);
         }
     }
 }

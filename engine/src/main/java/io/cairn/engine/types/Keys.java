@@ -8,14 +8,14 @@ import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.ScoreKeys;
+import io.cairn.engine.types.spi.DataType;
 import io.cairn.engine.types.string.Strings;
 import java.nio.ByteBuffer;
 
 /**
  * Key operations that are the same for every value type.
  *
- * <p>They rely on one layout rule: everything that a value stores outside its meta row is in ROWS and SCORES under keys
- * that start with its version, and only the first eight bytes of the meta payload refer to that version.
+ * <p>They rely on the layout rule of {@link DataType}.
  *
  * <p><i>Immutable.</i>
  */

@@ -1,6 +1,5 @@
 package io.cairn.engine.types;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.Family;
@@ -9,8 +8,7 @@ import io.cairn.engine.types.element.Element;
 import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.MemberSet;
-import io.cairn.engine.types.hash.Hashes;
-import io.cairn.engine.types.set.Sets;
+import io.cairn.engine.types.spi.MemberType;
 import io.cairn.engine.types.zset.SortedSets;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,36 +46,26 @@ public final class RandomElements {
     private final CommandBatch batch;
     private final byte[] row;
     private final long size;
-    private final ValueType type;
+    private final MemberType type;
     private final RandomGenerator random;
 
-    private RandomElements(CommandBatch batch, byte[] row, ValueType type, long size, RandomGenerator random) {
-        batch.rows().endDryRun(); // the command will draw other elements
+    private RandomElements(CommandBatch batch, byte[] row, RandomGenerator random) {
         this.batch = batch;
         this.row = row;
-        this.type = type;
-        this.size = size;
+        this.type = (MemberType) DataTypes.of(row);
+        this.size = type.visible(batch, row);
         this.random = random;
+        batch.rows().endDryRun(); // the command will draw other elements
     }
 
-    /** Draws members of a set. */
-    public static RandomElements ofSet(CommandBatch batch, byte[] row, RandomGenerator random) {
-        return new RandomElements(batch, row, ValueType.SET, Sets.count(row), random);
+    /** Draws from a value of a {@link MemberType}. {@link SortedSets#scored} returns the scores of a sorted set. */
+    public static RandomElements of(CommandBatch batch, byte[] row, RandomGenerator random) {
+        return new RandomElements(batch, row, random);
     }
 
-    /** Draws fields of a hash. There may be none if fields have expired. */
-    public static RandomElements ofHash(CommandBatch batch, byte[] row, RandomGenerator random) {
-        return new RandomElements(batch, row, ValueType.HASH, Hashes.visible(batch, row), random);
-    }
-
-    /** Whether there is nothing to draw. */
+    /** Whether there is nothing to draw, as in a hash whose fields have all expired. */
     public boolean isEmpty() {
         return size == 0;
-    }
-
-    /** Draws members of a sorted set. {@link SortedSets#scored} returns their scores. */
-    public static RandomElements ofSortedSet(CommandBatch batch, byte[] row, RandomGenerator random) {
-        return new RandomElements(batch, row, ValueType.ZSET, SortedSets.size(row), random);
     }
 
     /** Draws one element. */
@@ -144,23 +132,15 @@ public final class RandomElements {
     }
 
     private boolean isWorthReadingAll(long draws) {
-        if (!MetaRow.inRows(row) || type == ValueType.HASH && Hashes.hides(batch, row)) {
+        if (!MetaRow.inRows(row) || size < type.count(row)) {
             return true;
         }
         return draws >= size / COST && (draws >= size / COST_IN_MEMORY || drawFromMemory() == null);
     }
 
-    private ElementCursor elements() {
-        return switch (type) {
-            case HASH -> Hashes.cursor(batch, row);
-            case ZSET -> MetaRow.inRows(row) ? ElementCursor.rows(batch, row) : ElementCursor.scores(row);
-            default -> Sets.cursor(batch, row);
-        };
-    }
-
     private List<Element> all() {
         List<Element> all = new ArrayList<>((int) size);
-        try (ElementCursor cursor = elements()) {
+        try (ElementCursor cursor = type.cursor(batch, row)) {
             while (cursor.next()) {
                 all.add(cursor.element());
             }
@@ -169,7 +149,7 @@ public final class RandomElements {
     }
 
     private Element at(long index) {
-        try (ElementCursor cursor = elements()) {
+        try (ElementCursor cursor = type.cursor(batch, row)) {
             for (long i = 0; cursor.next(); i++) {
                 if (i == index) {
                     return cursor.element();
@@ -182,7 +162,7 @@ public final class RandomElements {
     /** Reservoir sampling over one scan. */
     private List<Element> reservoir(int count) {
         List<Element> kept = new ArrayList<>(count);
-        try (ElementCursor cursor = elements()) {
+        try (ElementCursor cursor = type.cursor(batch, row)) {
             for (long read = 0; cursor.next(); read++) {
                 if (read < count) {
                     kept.add(cursor.element());

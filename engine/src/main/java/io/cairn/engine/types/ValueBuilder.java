@@ -1,15 +1,18 @@
 package io.cairn.engine.types;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.NewRows;
+import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.types.element.BatchElements;
 import io.cairn.engine.types.element.CollectionLoader;
-import io.cairn.engine.types.zset.SortedSetEdit;
+import io.cairn.engine.types.spi.CollectionType;
+import io.cairn.engine.types.string.Strings;
 import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +45,7 @@ public final class ValueBuilder implements EntrySink, AutoCloseable {
     @Override
     public void string(int db, byte[] key, long expireAtMillis, byte[] value) {
         NewRows target = open(true, 0);
-        row = StoredValues.string(MetaRow.NO_EXPIRY, value, BatchElements.to(target, batch), target::newVersion);
+        row = Strings.load(BatchElements.to(target, batch), target::newVersion, MetaRow.NO_EXPIRY, value);
         target.finish();
     }
 
@@ -53,17 +56,28 @@ public final class ValueBuilder implements EntrySink, AutoCloseable {
     }
 
     @Override
+    public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) throws IOException {
+        NewRows target = open(true, 0);
+        row = DataTypes.module(type)
+                .load(
+                        value,
+                        MetaRow.NO_EXPIRY,
+                        target::newVersion,
+                        (rowKey, bytes) -> target.put(Family.ROWS, rowKey, bytes));
+        target.finish();
+    }
+
+    @Override
     public void begin(int db, byte[] key, long expireAtMillis, ValueType type, long count) {
         begin(type, count);
     }
 
     /** Opens a collection of {@code count} elements. */
     public void begin(ValueType type, long count) {
-        // A sorted set listpack may rewrite a row, so it must not take the write-once bulk path.
-        boolean once = type != ValueType.ZSET || !SortedSetEdit.isListpack(batch.limits(), count, 0);
-        NewRows target = open(once, count);
-        open = StoredValues.loader(
-                type, count, MetaRow.NO_EXPIRY, batch.limits(), BatchElements.to(target, batch), target::newVersion);
+        CollectionType collection = DataTypes.collection(type);
+        NewRows target = open(collection.loadsRowsOnce(count, batch.limits()), count);
+        open = collection.loader(
+                count, MetaRow.NO_EXPIRY, batch.limits(), BatchElements.to(target, batch), target::newVersion);
     }
 
     private NewRows open(boolean once, long count) {

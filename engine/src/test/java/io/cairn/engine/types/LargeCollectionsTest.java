@@ -50,8 +50,8 @@ class LargeCollectionsTest {
     private Workbench loaded(ValueType type, Filling filling) {
         Workbench bench = new Workbench(openStore(), Limits.DEFAULT);
         RowBatch rowBatch = bench.store.newBatch();
-        CollectionLoader loader = StoredValues.loader(
-                type, ELEMENTS, MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench.batch.rows()::newVersion);
+        CollectionLoader loader = DataTypes.collection(type)
+                .loader(ELEMENTS, MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench.batch.rows()::newVersion);
         filling.into(loader);
         byte[] row = loader.row();
         bench.store.write(rowBatch);

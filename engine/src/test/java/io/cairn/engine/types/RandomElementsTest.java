@@ -35,7 +35,7 @@ class RandomElementsTest {
     void samplesMembersUniformly() {
         try (Workbench bench = new Workbench(new MemoryRowStore(), Limits.DEFAULT)) {
             byte[] row = fill(bench, MEMBERS);
-            RandomElements sample = RandomElements.ofSet(bench.batch, row, new Random(20));
+            RandomElements sample = RandomElements.of(bench.batch, row, new Random(20));
             Map<String, Integer> hits = new HashMap<>();
             int draws = 0;
             while (draws < 100 * MEMBERS) {
@@ -63,7 +63,7 @@ class RandomElementsTest {
             byte[] filled = fill(bench, MEMBERS);
             Random random = new Random(23);
             for (int i = 0; i < 200; i++) {
-                RandomElements.ofSet(bench.batch, filled, random).one();
+                RandomElements.of(bench.batch, filled, random).one();
             }
             byte[] from = ElementRows.bound(MetaRow.version(filled), 0);
             byte[] to = ElementRows.end(MetaRow.version(filled));
@@ -104,7 +104,7 @@ class RandomElementsTest {
         int[] hits = new int[to];
         for (int i = 0; i < 20 * (to - from); i++) {
             String member =
-                    text(RandomElements.ofSet(bench.batch, row, random).one().member());
+                    text(RandomElements.of(bench.batch, row, random).one().member());
             hits[Integer.parseInt(member.substring("member".length()))]++;
         }
         double chiSquare = 0;
@@ -119,7 +119,7 @@ class RandomElementsTest {
     void samplesDistinctMembersFromALargeSet() {
         try (Workbench bench = new Workbench(new MemoryRowStore(), Limits.DEFAULT)) {
             byte[] row = fill(bench, MEMBERS);
-            RandomElements sample = RandomElements.ofSet(bench.batch, row, new Random(21));
+            RandomElements sample = RandomElements.of(bench.batch, row, new Random(21));
             for (int count : new int[] {1, 40, 70, 83, 84, 1000, 1999, 2000, 5000}) {
                 Set<String> drawn = new HashSet<>();
                 sample.distinct(count).forEach(element -> drawn.add(text(element.member())));
@@ -142,7 +142,7 @@ class RandomElementsTest {
             }
             byte[] row = ElementRows.meta(
                     io.cairn.engine.entry.ValueType.SET, io.cairn.engine.keyspace.Encoding.HASHTABLE, -1, version, 500);
-            RandomElements sample = RandomElements.ofSet(bench.batch, row, new Random(22));
+            RandomElements sample = RandomElements.of(bench.batch, row, new Random(22));
             assertEquals(5, sample.distinct(5).size());
             assertEquals(5, sample.repeated(5).size());
             List<Element> one = List.of(sample.one());

@@ -1,6 +1,7 @@
 package io.cairn.engine.types;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Limits;
@@ -145,6 +146,11 @@ public final class Workbench implements AutoCloseable {
         public void string(int db, byte[] key, long expireAtMillis, byte[] value) {
             string = value;
             this.expireAtMillis = expireAtMillis;
+        }
+
+        @Override
+        public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) {
+            throw new AssertionError("unexpected value of type " + type);
         }
 
         @Override

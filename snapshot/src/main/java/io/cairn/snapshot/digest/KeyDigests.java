@@ -2,6 +2,7 @@ package io.cairn.snapshot.digest;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FunctionLibrary;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
@@ -90,13 +91,19 @@ public abstract class KeyDigests implements EntrySink {
             return;
         }
         begin(db, key, expireAtMillis, ValueType.STRING, 1);
-        byte[] part = new byte[PART_BYTES];
-        for (int parts = length / PART_BYTES; parts > 0; parts--) {
+        counted(addParts(length, value));
+        end();
+    }
+
+    /** Adds a string of any length to the key's hash, and returns the size of its last part. */
+    private int addParts(long length, InputStream value) throws IOException {
+        byte[] part = new byte[length < PART_BYTES ? 0 : PART_BYTES];
+        for (long parts = length / PART_BYTES; parts > 0; parts--) {
             consumed(keyHash.addPart(fill(part, value)));
         }
-        keyHash.addLastPart(fill(new byte[length % PART_BYTES], value), length);
-        counted(length % PART_BYTES);
-        end();
+        byte[] last = fill(new byte[(int) (length % PART_BYTES)], value);
+        keyHash.addLastPart(last, (int) length);
+        return last.length;
     }
 
     private static byte[] fill(byte[] bytes, InputStream from) throws IOException {
@@ -104,6 +111,24 @@ public abstract class KeyDigests implements EntrySink {
             throw new EOFException("string is shorter than its declared length");
         }
         return bytes;
+    }
+
+    @Override
+    public final void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value)
+            throws IOException {
+        begin(db, key, expireAtMillis, type, 1);
+        keyHash.add(value.version());
+        for (ModuleValue.Field field = value.next(); field != null; field = value.next()) {
+            if (field instanceof ModuleValue.Int integer) {
+                keyHash.add(integer.value());
+            } else if (field instanceof ModuleValue.Real real) {
+                keyHash.add(Double.doubleToLongBits(real.value()));
+            } else if (field instanceof ModuleValue.Text text) {
+                consumed(addParts(text.length(), text.bytes()));
+            }
+        }
+        counted(0);
+        end();
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.cairn.snapshot.rdb;
 
+import io.cairn.engine.entry.ValueType;
+
 /** The constants of the RDB format: opcodes, value types, and length and string encodings. */
 final class RdbCodes {
     static final int NEWEST_READ = 14;
@@ -32,7 +34,7 @@ final class RdbCodes {
     static final int TYPE_ZSET = 3;
     static final int TYPE_HASH = 4;
     static final int TYPE_ZSET_2 = 5;
-    static final int TYPE_MODULE = 7;
+    static final int TYPE_MODULE = ValueType.RDB_MODULE;
     static final int TYPE_HASH_ZIPMAP = 9;
     static final int TYPE_LIST_ZIPLIST = 10;
     static final int TYPE_SET_INTSET = 11;

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>Strings, lists, sets, sorted sets and hashes are supported in every encoding that Redis has written.
- *   <li>An array or a module value is refused with the name of its key, or skipped and logged if the options say so.
+ *   <li>An array or a value of an unknown module type is refused with the name of its key, or skipped and logged if the options say so.
  *   <li>The input is untrusted. Invalid data causes a {@link CorruptRdbException}, and memory is allocated only for
  *       bytes that have arrived.
  *   <li>For a plain collection, the {@code count} passed to the sink's {@code begin} is the unverified count from the
@@ -268,6 +268,10 @@ public final class RdbReader {
             throw source.corrupt("opcode=" + type);
         }
         byte[] key = source.string();
+        if (type == RdbCodes.TYPE_MODULE && values.readModule(ModuleId.of(source.number()), db, key, expireAtMillis)) {
+            keys++;
+            return key;
+        }
         if (!isSupported) {
             skipValue(type, key);
         } else if (values.read(type, db, key, expireAtMillis)) {
@@ -285,7 +289,6 @@ public final class RdbReader {
             throw new UnsupportedRdbTypeException(type, isSkippable, db, KeyText.of(key), source.position());
         }
         if (type == RdbCodes.TYPE_MODULE) {
-            source.skipNumber(); // the module's ID
             skipTagged();
         } else {
             skipArray();
@@ -302,10 +305,10 @@ public final class RdbReader {
     private void skipArray() throws IOException {
         long count = source.length();
         if (source.length() != 0) {
-            source.skipNumber();
+            source.number();
         }
         for (; count > 0; count--) {
-            source.skipNumber();
+            source.number();
             long tag = source.length();
             switch ((int) Math.min(tag, Integer.MAX_VALUE)) {
                 case RdbCodes.ARRAY_STRING, RdbCodes.ARRAY_SHORT_STRING -> source.skipString();
@@ -318,11 +321,11 @@ public final class RdbReader {
     /** Skips auxiliary module data: the module id, the tagged "when" value, then tagged values up to an end tag. */
     private void skipModuleData() throws IOException {
         long from = source.position();
-        source.skipNumber();
+        source.number();
         if (source.length() != RdbCodes.MODULE_UINT) {
             throw source.corrupt("module data lacks its 'when' value");
         }
-        source.skipNumber();
+        source.number();
         skipTagged();
         log.warn("module data skipped: modules are not supported bytes={}", source.position() - from);
     }
@@ -336,19 +339,7 @@ public final class RdbReader {
     }
 
     private void skipTagged() throws IOException {
-        while (true) {
-            long tag = source.length();
-            if (tag == RdbCodes.MODULE_EOF) {
-                return;
-            }
-            switch ((int) Math.min(tag, Integer.MAX_VALUE)) {
-                case RdbCodes.MODULE_SINT, RdbCodes.MODULE_UINT -> source.skipNumber();
-                case RdbCodes.MODULE_FLOAT -> source.skip(4);
-                case RdbCodes.MODULE_DOUBLE -> source.skip(8);
-                case RdbCodes.MODULE_STRING -> source.skipString();
-                default -> throw source.corrupt("module data with tag=" + tag);
-            }
-        }
+        new ModuleFields(source, 0).skip();
     }
 
     private void verifyChecksum() throws IOException {

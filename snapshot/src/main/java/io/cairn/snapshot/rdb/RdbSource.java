@@ -1,6 +1,8 @@
 package io.cairn.snapshot.rdb;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ModuleValue;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -174,16 +176,6 @@ final class RdbSource {
         return first == RdbCodes.LENGTH_64_BIT ? longBigEndian() : length(first);
     }
 
-    /** Skips an unsigned 64-bit number in the length encoding, as used in module data. */
-    void skipNumber() throws IOException {
-        int first = unsignedByte();
-        if (first == RdbCodes.LENGTH_64_BIT) {
-            skip(Long.BYTES);
-        } else {
-            length(first);
-        }
-    }
-
     /** Reads a string in any of its encodings. */
     byte[] string() throws IOException {
         return string(unsignedByte());
@@ -228,9 +220,26 @@ final class RdbSource {
         if (length > MAX_STRING) {
             throw corrupt("string of " + length + " bytes");
         }
-        InputStream value = isCompressed ? new LzfStream(new Plain(bytes), length, this::corrupt) : new Plain(length);
+        InputStream value = stream(isCompressed, bytes, length);
         sink.longString(db, key, expireAtMillis, (int) length, value);
         value.transferTo(OutputStream.nullOutputStream());
+    }
+
+    /** Opens a string of any length. It must be read to its end before anything else. */
+    ModuleValue.Text text() throws IOException {
+        int first = unsignedByte();
+        boolean isCompressed = first == (0xC0 | RdbCodes.STRING_LZF);
+        if (first >= 0xC0 && !isCompressed) {
+            byte[] number = string(first);
+            return new ModuleValue.Text(number.length, new ByteArrayInputStream(number));
+        }
+        long bytes = isCompressed ? length() : length(first);
+        long length = isCompressed ? length() : bytes;
+        return new ModuleValue.Text(length, stream(isCompressed, bytes, length));
+    }
+
+    private InputStream stream(boolean isCompressed, long bytes, long length) {
+        return isCompressed ? new LzfStream(new Plain(bytes), length, this::corrupt) : new Plain(length);
     }
 
     /** Streams the raw bytes of a long string. */

@@ -2,6 +2,7 @@ package io.cairn.snapshot.rdb;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.KeyAccess;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *   key    := [IDLE seconds | FREQ counter] [EXPIRETIME_MS millis] type name value
  * </pre>
  *
- * <p>It writes only the plain types 0 (string), 1 (list), 2 (set), 4 (hash) and 5 (sorted set), the stream types that
+ * <p>It writes only the plain types 0 (string), 1 (list), 2 (set), 4 (hash), 5 (sorted set) and 7 (module), the stream types that
  * {@link StreamWriter} chooses, and for hashes with field expiration the type of the reader's {@link RdbDialect}. A
  * reader that does not support that type rejects the RDB at that key. Output for Valkey 9 starts with
  * {@code VALKEY080}. A duplicate key or a wrong count crashes the reading server; this class checks the counts, and the
@@ -161,9 +162,13 @@ public final class RdbWriter implements EntrySink {
     @Override
     public void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value) throws IOException {
         key(db, key, expireAtMillis, RdbCodes.TYPE_STRING);
+        plainText(length, value);
+    }
+
+    private void plainText(long length, InputStream value) throws IOException {
         length(length);
         byte[] part = new byte[buffer.length];
-        int written = 0;
+        long written = 0;
         for (int count = value.read(part); count > 0; count = value.read(part)) {
             raw(part, count);
             written += count;
@@ -171,6 +176,29 @@ public final class RdbWriter implements EntrySink {
         if (written != length) {
             throw new EOFException("string is shorter than its declared length");
         }
+    }
+
+    @Override
+    public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) throws IOException {
+        key(db, key, expireAtMillis, type.rdbType());
+        number(new ModuleId(type.typeName(), value.version()).bits());
+        for (ModuleValue.Field field = value.next(); field != null; field = value.next()) {
+            if (field instanceof ModuleValue.Int integer) {
+                length(RdbCodes.MODULE_UINT);
+                number(integer.value());
+            } else if (field instanceof ModuleValue.Real real) {
+                length(RdbCodes.MODULE_DOUBLE);
+                longLittleEndian(Double.doubleToRawLongBits(real.value()));
+            } else if (field instanceof ModuleValue.Text text) {
+                length(RdbCodes.MODULE_STRING);
+                if (text.length() > LONG_STRING_BYTES) {
+                    plainText(text.length(), text.bytes());
+                } else {
+                    text(text.bytes().readNBytes((int) text.length()));
+                }
+            }
+        }
+        length(RdbCodes.MODULE_EOF);
     }
 
     @Override
@@ -185,14 +213,10 @@ public final class RdbWriter implements EntrySink {
         if (count < 1) {
             throw new IllegalArgumentException("count=" + count);
         }
-        int code = switch (type) {
-            case LIST -> RdbCodes.TYPE_LIST;
-            case SET -> RdbCodes.TYPE_SET;
-            case ZSET -> RdbCodes.TYPE_ZSET_2;
-            case HASH -> RdbCodes.TYPE_HASH;
-            case STRING, STREAM -> throw new IllegalArgumentException(type + " has no elements");
-        };
-        key(db, key, expireAtMillis, code);
+        if (type.rdbType() == RdbCodes.TYPE_STRING || type.rdbType() == RdbCodes.TYPE_MODULE) {
+            throw new IllegalArgumentException(type + " has no elements");
+        }
+        key(db, key, expireAtMillis, type.rdbType());
         length(count);
         open = type;
         missing = count;

@@ -1,6 +1,7 @@
 package io.cairn.snapshot.rdb;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.snapshot.digest.KeyText;
 import java.io.IOException;
@@ -77,6 +78,22 @@ final class ValueReader {
         } catch (BadEncodingException e) {
             throw source.corrupt(e.what() + " type=" + RdbCodes.typeName(type) + " key=" + KeyText.of(key));
         }
+    }
+
+    /** Reads a module value. Returns false, without reading anything, if its type is not supported. */
+    boolean readModule(ModuleId id, int db, byte[] key, long expireAtMillis) throws IOException {
+        ValueType type = ValueType.ofModule(id.name());
+        if (type == null) {
+            return false;
+        }
+        ModuleFields fields = new ModuleFields(source, id.version());
+        try {
+            sink.module(db, key, expireAtMillis, type, fields);
+        } catch (ModuleValue.InvalidException e) {
+            throw source.corrupt(e.getMessage() + " type=" + id.name() + " key=" + KeyText.of(key));
+        }
+        fields.skip();
+        return true;
     }
 
     private boolean plainList(int db, byte[] key, long expireAtMillis) throws IOException {

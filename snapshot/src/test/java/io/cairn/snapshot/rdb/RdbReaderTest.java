@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.snapshot.digest.DumpDigest;
@@ -341,6 +342,12 @@ class RdbReaderTest {
         @Override
         public void string(int db, byte[] key, long expireAtMillis, byte[] value) throws IOException {
             next.string(db, key, expireAtMillis, value);
+        }
+
+        @Override
+        public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value)
+                throws IOException {
+            next.module(db, key, expireAtMillis, type, value);
         }
 
         @Override

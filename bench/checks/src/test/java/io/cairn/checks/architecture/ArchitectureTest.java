@@ -132,48 +132,19 @@ class ArchitectureTest {
                     "engine.keyspace.state",
                     "engine.rows"),
             new Arrow(
-                    "engine.types.string",
+                    "engine.types.spi",
+                    "engine.entry",
+                    "engine.keyspace",
+                    "engine.keyspace.batch",
+                    "engine.rows",
+                    "engine.types.element"),
+            new Arrow(
+                    "engine.types.*",
                     "engine.entry",
                     "engine.keyspace",
                     "engine.keyspace.batch",
                     "engine.keyspace.state",
-                    "engine.rows",
-                    "engine.types.element"),
-            new Arrow(
-                    "engine.types.list",
-                    "engine.entry",
-                    "engine.keyspace",
-                    "engine.keyspace.batch",
-                    "engine.rows",
-                    "engine.types.element"),
-            new Arrow(
-                    "engine.types.set",
-                    "engine.entry",
-                    "engine.keyspace",
-                    "engine.keyspace.batch",
-                    "engine.rows",
-                    "engine.types.element"),
-            new Arrow(
-                    "engine.types.hash",
-                    "engine.entry",
-                    "engine.keyspace",
-                    "engine.keyspace.batch",
-                    "engine.rows",
-                    "engine.types.element"),
-            new Arrow(
-                    "engine.types.zset",
-                    "engine.entry",
-                    "engine.keyspace",
-                    "engine.keyspace.batch",
-                    "engine.rows",
-                    "engine.types.element"),
-            new Arrow(
-                    "engine.types.stream",
-                    "engine.entry",
-                    "engine.keyspace",
-                    "engine.keyspace.batch",
-                    "engine.rows",
-                    "engine.types.element"),
+                    "engine.rows"),
             new Arrow(
                     "engine.types",
                     "engine.entry",
@@ -181,13 +152,7 @@ class ArchitectureTest {
                     "engine.keyspace.batch",
                     "engine.keyspace.state",
                     "engine.rows",
-                    "engine.types.element",
-                    "engine.types.hash",
-                    "engine.types.list",
-                    "engine.types.set",
-                    "engine.types.stream",
-                    "engine.types.string",
-                    "engine.types.zset"),
+                    "engine.types.*"),
             new Arrow(
                     "engine.replay",
                     "engine.keyspace",
@@ -211,6 +176,7 @@ class ArchitectureTest {
                     "engine.rows.rocks",
                     "engine.types",
                     "engine.types.element",
+                    "engine.types.spi",
                     "engine.types.string"),
             new Arrow(
                     "engine.maintenance",
@@ -554,6 +520,15 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
+    @Test
+    void dataTypesDoNotDependOnEachOther() {
+        slices().matching("io.cairn.engine.types.(*)..")
+                .should()
+                .notDependOnEachOther()
+                .ignoreDependency(DescribedPredicate.alwaysTrue(), resideInAnyPackage("..types.element", "..types.spi"))
+                .check(CLASSES);
+    }
+
     /** A dependency on a parent package or on a subpackage counts like any other. */
     @Test
     void packagesHaveNoCycles() {
@@ -664,7 +639,7 @@ class ArchitectureTest {
         List<String> unknown = ARROWS.stream()
                 .flatMap(arrow -> Stream.concat(Stream.of(arrow.from()), Arrays.stream(arrow.to())))
                 .map(name -> "io.cairn." + name)
-                .filter(name -> !packages.contains(name))
+                .filter(name -> !packages.contains(name.replace(".*", "")))
                 .toList();
         assertEquals(List.of(), unknown);
     }

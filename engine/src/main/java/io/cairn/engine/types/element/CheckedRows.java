@@ -1,5 +1,6 @@
 package io.cairn.engine.types.element;
 
+import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
@@ -75,6 +76,17 @@ public final class CheckedRows {
         if (stored != found) {
             throw new CorruptStoreException("the " + what + " is " + stored + ", but " + found + " are stored");
         }
+    }
+
+    /** Throws unless a meta row holds as many {@link Packed} elements as it states, each of {@code stride} strings. */
+    public static void requirePacked(byte[] row, int stride) {
+        Packed strings = new Packed(row, MetaRow.payloadStart(row));
+        long found = 0;
+        for (; strings.next(); found++) {
+            require(strings.start() <= strings.end() && strings.end() <= row.length, "an element is truncated");
+        }
+        require(found % stride == 0, "a field has no value");
+        requireCount("element count", strings.count(), found / stride);
     }
 
     /** Throws unless the key of an element row has the hash of its member, without which lookups miss it. */

@@ -7,6 +7,8 @@ import io.cairn.engine.types.element.CheckedRows;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.FieldTimes;
 import io.cairn.engine.types.element.MultisetHash;
+import io.cairn.engine.types.element.Packed;
+import io.cairn.engine.types.element.PackedFields;
 import java.util.Arrays;
 
 /**
@@ -15,13 +17,13 @@ import java.util.Arrays;
  *
  * <p><i>Immutable.</i>
  */
-public final class HashCheck {
+final class HashCheck {
     private static final int TIME_NAME_START = 17;
 
     private HashCheck() {}
 
     /** Checks the hash with the given meta row. */
-    public static void check(byte[] meta, CheckedRows rows) {
+    static void check(byte[] meta, CheckedRows rows) {
         MultisetHash times = new MultisetHash();
         try (RowCursor fields = rows.cursor(Family.ROWS);
                 RowCursor index = rows.cursor(Family.SCORES)) {
@@ -47,8 +49,19 @@ public final class HashCheck {
         CheckedRows.require(times.isEmpty(), "the field expiry index does not match the expiry times of the fields");
     }
 
+    /** Checks a hash that is stored in its meta row. */
+    static void checkPacked(byte[] meta) {
+        CheckedRows.requirePacked(meta, PackedFields.is(meta) ? PackedFields.STRIDE : 2);
+        Packed strings = new Packed(meta, MetaRow.payloadStart(meta));
+        for (int i = 1; PackedFields.is(meta) && strings.next(); i++) {
+            if (i % PackedFields.STRIDE == 0) {
+                requireEarliest(meta, PackedFields.time(strings));
+            }
+        }
+    }
+
     /** Throws if a field expires before the time at which active expiry would look at its hash. */
-    public static void requireEarliest(byte[] meta, long fieldMillis) {
+    private static void requireEarliest(byte[] meta, long fieldMillis) {
         long earliest = MetaRow.fieldsExpireAtMillis(meta);
         CheckedRows.require(
                 fieldMillis == FieldTimes.NEVER || (earliest != FieldTimes.NEVER && earliest <= fieldMillis),

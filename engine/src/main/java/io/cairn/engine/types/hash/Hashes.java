@@ -1,16 +1,9 @@
 package io.cairn.engine.types.hash;
 
-import io.cairn.engine.entry.EntrySink;
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
-import io.cairn.engine.rows.RowBatch;
-import io.cairn.engine.rows.RowCursor;
-import io.cairn.engine.rows.RowView;
-import io.cairn.engine.types.element.CollectionLoader;
 import io.cairn.engine.types.element.Element;
 import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.element.ElementRows;
@@ -18,13 +11,11 @@ import io.cairn.engine.types.element.ElementVisitor;
 import io.cairn.engine.types.element.FieldTimes;
 import io.cairn.engine.types.element.Packed;
 import io.cairn.engine.types.element.PackedFields;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -222,100 +213,5 @@ public final class Hashes {
     /** Starts modifying a hash, given the meta row from {@link CommandBatch#write} or null for a new hash. */
     public static HashEdit edit(CommandBatch batch, int db, byte[] key, byte @Nullable [] row) {
         return new HashEdit(batch, db, key, row);
-    }
-
-    /** Sends a stored hash to the sink, including its expired fields. */
-    public static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
-        long first = MetaRow.fieldsExpireAtMillis(row);
-        if (first != MetaRow.NO_EXPIRY) {
-            sink.beginTimedHash(db, key, MetaRow.expireAtMillis(row), count(row), first);
-        } else {
-            sink.begin(db, key, MetaRow.expireAtMillis(row), ValueType.HASH, count(row));
-        }
-        if (!MetaRow.inRows(row)) {
-            drainPacked(row, first != MetaRow.NO_EXPIRY, sink);
-        } else if (FieldOrder.isIn(row)) {
-            List<Field> fields = new ArrayList<>();
-            visitRows(row, view, fields::add);
-            for (Field field : FieldOrder.sorted(row, fields, Field::pair)) {
-                field.sendTo(sink, first != MetaRow.NO_EXPIRY);
-            }
-        } else {
-            visitRows(row, view, field -> field.sendTo(sink, first != MetaRow.NO_EXPIRY));
-        }
-        sink.end();
-    }
-
-    private record Field(Element pair, long expireAtMillis) {
-        void sendTo(EntrySink sink, boolean timed) throws IOException {
-            if (timed) {
-                sink.timedPair(pair.member(), pair.value(), expireAtMillis);
-            } else {
-                sink.pair(pair.member(), pair.value());
-            }
-        }
-    }
-
-    private interface FieldVisitor {
-        void visit(Field field) throws IOException;
-    }
-
-    private static RowCursor rows(byte[] row, RowView view) {
-        long version = MetaRow.version(row);
-        return view.cursor(Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), ReadOptions.DISK);
-    }
-
-    private static void drainPacked(byte[] row, boolean timed, EntrySink sink) throws IOException {
-        boolean hasTimes = PackedFields.is(row);
-        Packed packed = new Packed(row, MetaRow.payloadStart(row));
-        while (packed.next()) {
-            byte[] field = packed.copy();
-            packed.next();
-            byte[] value = packed.copy();
-            if (hasTimes) {
-                packed.next();
-            }
-            if (timed) {
-                sink.timedPair(field, value, PackedFields.time(packed));
-            } else {
-                sink.pair(field, value);
-            }
-        }
-    }
-
-    /** Merges the field rows with the expiry rows, which are both in hash order. */
-    private static void visitRows(byte[] row, RowView view, FieldVisitor visitor) throws IOException {
-        long version = MetaRow.version(row);
-        try (RowCursor rows = rows(row, view);
-                RowCursor times = MetaRow.fieldsExpireAtMillis(row) == MetaRow.NO_EXPIRY
-                        ? null
-                        : view.cursor(
-                                Family.SCORES,
-                                FieldTimes.fieldsStart(version),
-                                FieldTimes.timesStart(version),
-                                ReadOptions.DISK)) {
-            if (times != null) {
-                times.seekToFirst();
-            }
-            for (rows.seekToFirst(); rows.valid(); rows.next()) {
-                long time = FieldTimes.NEVER;
-                if (times != null && times.valid() && FieldTimes.isOf(times.key(), rows.key())) {
-                    time = FieldTimes.at(times.value(), 0);
-                    times.next();
-                }
-                visitor.visit(new Field(ElementRows.element(rows.key(), rows.value()), time));
-            }
-        }
-    }
-
-    /**
-     * Returns a bulk loader for one hash.
-     *
-     * @param count the number of fields, which determines the encoding as it would when Redis loads them
-     * @param versions allocates versions for collections in rows
-     */
-    public static CollectionLoader loader(
-            long count, long expireAtMillis, Limits limits, RowBatch rowBatch, LongSupplier versions) {
-        return new HashLoader(rowBatch, versions, expireAtMillis, count, limits);
     }
 }

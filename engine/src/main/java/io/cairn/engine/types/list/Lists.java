@@ -1,22 +1,15 @@
 package io.cairn.engine.types.list;
 
-import io.cairn.engine.entry.EntrySink;
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
-import io.cairn.engine.rows.RowBatch;
-import io.cairn.engine.rows.RowView;
-import io.cairn.engine.types.element.CollectionLoader;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.Packed;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -224,32 +217,6 @@ public final class Lists {
             PackedList.search(row, item, fromTail, compareMax, matches);
         }
         return matches.indices();
-    }
-
-    /** Sends a stored list to a sink. */
-    public static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
-        sink.begin(db, key, MetaRow.expireAtMillis(row), ValueType.LIST, size(row));
-        if (MetaRow.inRows(row)) {
-            ListRows.drain(row, view, sink);
-        } else {
-            Packed items = PackedList.items(row);
-            while (items.next()) {
-                sink.element(items.copy());
-            }
-        }
-        sink.end();
-    }
-
-    /**
-     * Returns a bulk loader for one list.
-     *
-     * @param count the number of items
-     * @param rowBatch receives the rows
-     * @param versions allocates the version if the list moves to rows
-     */
-    public static CollectionLoader loader(
-            long count, long expireAtMillis, Limits limits, RowBatch rowBatch, LongSupplier versions) {
-        return new ListLoader(expireAtMillis, limits, versions, rowBatch);
     }
 
     /**

@@ -1,19 +1,12 @@
 package io.cairn.engine.types.set;
 
-import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
-import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.NewRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
-import io.cairn.engine.rows.RowBatch;
-import io.cairn.engine.rows.RowCursor;
-import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.element.CanonicalInteger;
-import io.cairn.engine.types.element.CollectionLoader;
 import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.ElementVisitor;
@@ -21,8 +14,6 @@ import io.cairn.engine.types.element.Integers;
 import io.cairn.engine.types.element.MemberSet;
 import io.cairn.engine.types.element.Packed;
 import io.cairn.engine.types.element.PackedEdit;
-import java.io.IOException;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,58 +102,6 @@ public final class Sets {
     /** Starts modifying a set, given the meta row from {@link CommandBatch#write} or null for a new set. */
     public static SetEdit edit(CommandBatch batch, int db, byte[] key, byte @Nullable [] row) {
         return new SetEdit(batch, db, key, row);
-    }
-
-    /** Sends a stored set to the sink. */
-    public static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
-        sink.begin(db, key, MetaRow.expireAtMillis(row), ValueType.SET, count(row));
-        if (MetaRow.inRows(row)) {
-            long version = MetaRow.version(row);
-            try (RowCursor rows = view.cursor(
-                    Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), ReadOptions.DISK)) {
-                for (rows.seekToFirst(); rows.valid(); rows.next()) {
-                    sink.element(ElementRows.element(rows.key(), rows.value()).member());
-                }
-            }
-        } else if (isIntegers(row)) {
-            int count = Integers.count(row);
-            for (int i = 0; i < count; i++) {
-                sink.element(CanonicalInteger.text(Integers.at(row, i)));
-            }
-        } else {
-            Packed packed = new Packed(row, MetaRow.payloadStart(row));
-            while (packed.next()) {
-                sink.element(packed.copy());
-            }
-        }
-        sink.end();
-    }
-
-    /**
-     * Returns a bulk loader for one set.
-     *
-     * @param count the number of members, which determines the encoding as it would when Redis loads them
-     * @param versions allocates versions for collections in rows
-     */
-    public static CollectionLoader loader(
-            long count, long expireAtMillis, Limits limits, RowBatch rowBatch, LongSupplier versions) {
-        SetBuilder members = new SetBuilder(
-                versions,
-                (rowKey, value) -> rowBatch.put(Family.ROWS, rowKey, value),
-                count,
-                limits,
-                count <= limits.setMaxIntsetEntries());
-        return new CollectionLoader() {
-            @Override
-            public void element(byte[] element) {
-                members.add(element);
-            }
-
-            @Override
-            public byte[] row() {
-                return members.row(expireAtMillis);
-            }
-        };
     }
 
     /**

@@ -17,7 +17,7 @@ import java.util.Arrays;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public final class StreamCheck {
+final class StreamCheck {
     private final StreamPart.State state;
     private final MultisetHash counts = new MultisetHash(); // the stored counts minus the rows that they count
     private final MultisetHash claims = new MultisetHash();
@@ -31,7 +31,7 @@ public final class StreamCheck {
     }
 
     /** Checks the stream with the given meta row. */
-    public static void check(byte[] meta, CheckedRows rows) {
+    static void check(byte[] meta, CheckedRows rows) {
         StreamCheck check = new StreamCheck(StreamMeta.state(meta));
         try (RowCursor cursor = rows.cursor(Family.ROWS)) {
             for (; cursor.valid(); cursor.next()) {

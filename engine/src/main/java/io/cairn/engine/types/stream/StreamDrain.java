@@ -21,7 +21,7 @@ import java.util.Set;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public final class StreamDrain {
+final class StreamDrain {
     private final RowView view;
     private final EntrySink sink;
     private final long version;
@@ -35,7 +35,7 @@ public final class StreamDrain {
         this.hasEntries = hasEntries;
     }
 
-    public static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
+    static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
         StreamPart.State state = StreamMeta.state(row);
         sink.begin(db, key, MetaRow.expireAtMillis(row), ValueType.STREAM, state.length());
         StreamDrain drain = new StreamDrain(view, sink, MetaRow.version(row), true);
@@ -55,7 +55,7 @@ public final class StreamDrain {
     }
 
     /** Sends the groups, consumers and producers as those of a stream that never had entries or pending entries. */
-    public static void drainGroups(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
+    static void drainGroups(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
         StreamPart.State state = StreamMeta.state(row);
         StreamDrain drain = new StreamDrain(view, sink, MetaRow.version(row), false);
         ProducerState producers = StreamMeta.producers(row);

@@ -287,7 +287,7 @@ public final class Strings {
     // ---- draining and bulk loading
 
     /** Sends a stored string to a sink. */
-    public static void drain(RowView view, int db, byte[] key, byte[] row, EntrySink sink) throws IOException {
+    static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
         long expireAtMillis = MetaRow.expireAtMillis(row);
         if (!MetaRow.inRows(row)) {
             sink.string(db, key, expireAtMillis, MetaRow.payload(row));

@@ -16,7 +16,7 @@ import java.util.Arrays;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public final class SortedSetCheck {
+final class SortedSetCheck {
     private static final int MEMBER_START = 16;
     private static final int STUB_BYTES = LongMemberKey.HEAD_BYTES + LongMemberKey.DIGEST_BYTES;
 
@@ -36,7 +36,7 @@ public final class SortedSetCheck {
     }
 
     /** Checks the sorted set with the given meta row. */
-    public static void check(byte[] meta, CheckedRows rows) {
+    static void check(byte[] meta, CheckedRows rows) {
         try (RowCursor scores = rows.cursor(Family.SCORES)) {
             new SortedSetCheck(meta, rows, scores).check(meta);
         }

@@ -1,16 +1,11 @@
 package io.cairn.engine.types.zset;
 
-import io.cairn.engine.entry.EntrySink;
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.NewRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
-import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
-import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.element.BatchElements;
 import io.cairn.engine.types.element.CollectionLoader;
@@ -22,11 +17,9 @@ import io.cairn.engine.types.element.LongMemberKey;
 import io.cairn.engine.types.element.PackedScores;
 import io.cairn.engine.types.element.ScoreRange;
 import io.cairn.engine.types.element.Scored;
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 
 /**
  * Read operations on sorted sets. A small set is packed into its meta row ({@link PackedScores}), and a larger one has
@@ -318,7 +311,7 @@ public final class SortedSets {
     }
 
     /**
-     * An element of {@link #cursor} or {@link io.cairn.engine.types.RandomElements#ofSortedSet} as member and score.
+     * An element of {@link #cursor} or {@link io.cairn.engine.types.RandomElements} as member and score.
      */
     public static Scored scored(Element element) {
         double score = ScoreRows.score(element.value());
@@ -340,48 +333,6 @@ public final class SortedSets {
         return byRank(batch, row, 0, size(row) - 1, false);
     }
 
-    /** Sends a stored sorted set to a sink, in its order. */
-    public static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
-        long size = size(row);
-        sink.begin(db, key, MetaRow.expireAtMillis(row), ValueType.ZSET, size);
-        if (!MetaRow.inRows(row)) {
-            PackedScores packed = new PackedScores(row);
-            for (int i = 0; i < size; i++) {
-                Scored scored = packed.at(i);
-                sink.scored(scored.member(), scored.score());
-            }
-            sink.end();
-            return;
-        }
-        long version = MetaRow.version(row);
-        SortedSetMeta ends = new SortedSetMeta(row);
-        long sent = 0;
-        try (RowCursor rows = view.cursor(Family.SCORES, ends.from(), ends.to(), ReadOptions.DISK)) {
-            for (rows.seekToFirst(); rows.valid(); rows.next()) {
-                Scored scored = ScoreRows.scored(rows, rowKey -> view.get(Family.ROWS, rowKey, ReadOptions.DISK));
-                sink.scored(scored.member(), scored.score());
-                sent++;
-            }
-        }
-        if (sent != size) {
-            throw new StorageException(
-                    "sorted set of version " + version + " has " + sent + " members by score, not " + size);
-        }
-        sink.end();
-    }
-
-    /**
-     * Returns a bulk loader for one sorted set. Members must be distinct and may be in any order.
-     *
-     * @param count the number of members
-     * @param rowBatch receives the rows
-     * @param versions allocates the version if the set moves to rows
-     */
-    public static CollectionLoader loader(
-            long count, long expireAtMillis, Limits limits, RowBatch rowBatch, LongSupplier versions) {
-        return new SortedSetLoader(count, expireAtMillis, limits, rowBatch, versions);
-    }
-
     /**
      * Replaces the key's value with a sorted set of these members and no TTL. The list must not be empty. If it is
      * sorted, the rank index is built at the same time.
@@ -390,8 +341,8 @@ public final class SortedSets {
         Limits limits = batch.limits();
         int count = members.size();
         try (NewRows rows = new NewRows(batch, count)) {
-            CollectionLoader loader =
-                    loader(count, MetaRow.NO_EXPIRY, limits, BatchElements.to(rows, batch), rows::newVersion);
+            CollectionLoader loader = new SortedSetLoader(
+                    count, MetaRow.NO_EXPIRY, limits, BatchElements.to(rows, batch), rows::newVersion);
             for (Scored scored : members) {
                 loader.scored(scored.member(), scored.score());
             }

@@ -13,6 +13,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.types.CollectionModelTest;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.RandomElements;
 import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.CollectionLoader;
@@ -190,7 +191,7 @@ public class HashesModelTest extends CollectionModelTest<HashesModelTest.Model> 
     }
 
     private static void checkSamples(Workbench bench, byte[] row, Model model, Random random) {
-        RandomElements sample = RandomElements.ofHash(bench.batch, row, random);
+        RandomElements sample = RandomElements.of(bench.batch, row, random);
         int count = 1 + random.nextInt(model.fields.size() + 3);
         List<Element> distinct = sample.distinct(count);
         MemberSet seen = new MemberSet();
@@ -212,14 +213,14 @@ public class HashesModelTest extends CollectionModelTest<HashesModelTest.Model> 
             return;
         }
         Workbench.Transcript drained = new Workbench.Transcript();
-        Hashes.drain(0, key(number), row, bench.store, drained);
+        DataTypes.drain(0, key(number), row, bench.store, drained);
         assertEquals(Hashes.count(row), drained.count);
         assertEquals(drained.count, drained.elements.size());
         assertTrue(drained.ended);
 
         RowBatch rowBatch = bench.store.newBatch();
-        CollectionLoader loader =
-                Hashes.loader(drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch.rows()::newVersion);
+        CollectionLoader loader = HashType.INSTANCE.loader(
+                drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch.rows()::newVersion);
         boolean large = drained.count > limits.hashMaxListpackEntries();
         for (int i = 0; i < drained.count; i++) {
             loader.pair(drained.elements.get(i), drained.values.get(i));
@@ -232,7 +233,7 @@ public class HashesModelTest extends CollectionModelTest<HashesModelTest.Model> 
         assertEquals(large || models.get(number).bytes() > ElementRows.PACKED_BYTES_MAX, MetaRow.inRows(loaded));
         assertEquals(MetaRow.expireAtMillis(row), MetaRow.expireAtMillis(loaded));
         Workbench.Transcript again = new Workbench.Transcript();
-        Hashes.drain(0, key(number), loaded, bench.store, again);
+        DataTypes.drain(0, key(number), loaded, bench.store, again);
         assertEquals(drained.count, again.count);
         for (int i = 0; i < drained.count; i++) {
             assertArrayEquals(drained.values.get(i), Hashes.get(bench.batch, loaded, drained.elements.get(i)));

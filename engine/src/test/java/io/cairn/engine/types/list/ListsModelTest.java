@@ -13,6 +13,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.types.CollectionModelTest;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.CollectionLoader;
 import io.cairn.testing.Seeded;
@@ -184,15 +185,15 @@ public class ListsModelTest extends CollectionModelTest<List<String>> {
             return;
         }
         Workbench.Transcript drained = new Workbench.Transcript();
-        Lists.drain(0, key(number), row, bench.store, drained);
+        DataTypes.drain(0, key(number), row, bench.store, drained);
         assertEquals(models.get(number), texts(drained.elements));
         assertEquals(drained.count, drained.elements.size());
         assertEquals(MetaRow.expireAtMillis(row), drained.expireAtMillis);
         assertTrue(drained.ended);
 
         RowBatch rowBatch = bench.store.newBatch();
-        CollectionLoader loader =
-                Lists.loader(drained.count, drained.expireAtMillis, LIMITS, rowBatch, bench.batch.rows()::newVersion);
+        CollectionLoader loader = ListType.INSTANCE.loader(
+                drained.count, drained.expireAtMillis, LIMITS, rowBatch, bench.batch.rows()::newVersion);
         drained.elements.forEach(loader::element);
         byte[] loaded = loader.row();
         bench.store.write(rowBatch);

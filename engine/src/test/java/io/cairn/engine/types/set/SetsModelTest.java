@@ -12,6 +12,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.types.CollectionModelTest;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.RandomElements;
 import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.CanonicalInteger;
@@ -232,7 +233,7 @@ public class SetsModelTest extends CollectionModelTest<SetsModelTest.Model> {
     }
 
     private static void checkSamples(Workbench bench, byte[] row, Model model, Random random) {
-        RandomElements sample = RandomElements.ofSet(bench.batch, row, random);
+        RandomElements sample = RandomElements.of(bench.batch, row, random);
         int count = 1 + random.nextInt(model.members.size() + 3);
         MemberSet seen = new MemberSet();
         for (Element element : sample.distinct(count)) {
@@ -252,14 +253,14 @@ public class SetsModelTest extends CollectionModelTest<SetsModelTest.Model> {
             return;
         }
         Workbench.Transcript drained = new Workbench.Transcript();
-        Sets.drain(0, key(number), row, bench.store, drained);
+        DataTypes.drain(0, key(number), row, bench.store, drained);
         assertEquals(Sets.count(row), drained.count);
         assertEquals(drained.count, drained.elements.size());
         assertTrue(drained.ended);
 
         RowBatch rowBatch = bench.store.newBatch();
-        CollectionLoader loader =
-                Sets.loader(drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch.rows()::newVersion);
+        CollectionLoader loader = SetType.INSTANCE.loader(
+                drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch.rows()::newVersion);
         Model model = new Model(limits);
         for (byte[] element : drained.elements) {
             loader.element(element);
@@ -270,7 +271,7 @@ public class SetsModelTest extends CollectionModelTest<SetsModelTest.Model> {
         assertEquals(model.layout == Layout.ROWS, MetaRow.inRows(loaded));
         assertEquals(model.encoding, MetaRow.encoding(loaded));
         Workbench.Transcript again = new Workbench.Transcript();
-        Sets.drain(0, key(number), loaded, bench.store, again);
+        DataTypes.drain(0, key(number), loaded, bench.store, again);
         assertEquals(
                 List.copyOf(model.members),
                 again.elements.stream().map(Workbench::text).sorted().toList());

@@ -15,7 +15,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.types.CollectionModelTest;
-import io.cairn.engine.types.StoredValues;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.BatchElements;
 import io.cairn.engine.types.element.Packed;
@@ -429,7 +429,7 @@ public class StreamsModelTest extends CollectionModelTest<StreamsModelTest.Model
             return;
         }
         Workbench.Transcript transcript = new Workbench.Transcript();
-        StoredValues.drain(bench.batch, 0, key(number), row, transcript);
+        DataTypes.drain(bench.batch, 0, key(number), row, transcript);
         assertEquals(model.entries.size(), transcript.count);
         StreamLoader loader = new StreamLoader(
                 -1, new BatchElements(bench.batch), bench.batch.rows().newVersion(), keptMax);

@@ -19,6 +19,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.Keys;
 import io.cairn.engine.types.Workbench;
 import io.cairn.testing.Seeded;
@@ -198,7 +199,7 @@ public class StringsModelTest {
             byte[] row = Strings.load(rowBatch, () -> ++versions[0], EXPIRY, value);
             store.write(rowBatch);
             Workbench.Transcript transcript = new Workbench.Transcript();
-            Strings.drain(store, 0, bytes("k"), row, transcript);
+            DataTypes.drain(0, bytes("k"), row, store, transcript);
             assertArrayEquals(value, transcript.string);
             assertEquals(EXPIRY, transcript.expireAtMillis);
             assertArrayEquals(value, Strings.value(bench.batch, row));

@@ -273,7 +273,7 @@ public class ScoreIndexTest {
             Collections.shuffle(order, random);
         }
         RowBatch rowBatch = bench.store.newBatch();
-        CollectionLoader loader = SortedSets.loader(
+        CollectionLoader loader = SortedSetType.INSTANCE.loader(
                 order.size(), MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench.batch.rows()::newVersion);
         order.forEach(member -> loader.scored(bytes(member), score(member)));
         byte[] row = loader.row();

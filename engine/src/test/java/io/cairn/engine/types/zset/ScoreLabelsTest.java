@@ -14,6 +14,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.CollectionLoader;
 import io.cairn.engine.types.element.LexRange;
@@ -175,9 +176,9 @@ class ScoreLabelsTest {
             bench.commit();
             for (boolean reverse : new boolean[] {false, true}) {
                 Workbench.Transcript drained = new Workbench.Transcript();
-                SortedSets.drain(0, KEY, read(bench), bench.store, drained);
+                DataTypes.drain(0, KEY, read(bench), bench.store, drained);
                 RowBatch rowBatch = bench.store.newBatch();
-                CollectionLoader loader = SortedSets.loader(
+                CollectionLoader loader = SortedSetType.INSTANCE.loader(
                         drained.count, MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench.batch.rows()::newVersion);
                 for (int i = 0; i < drained.count; i++) {
                     loader.scored(drained.elements.get((int) (reverse ? drained.count - 1 - i : i)), 3);

@@ -13,6 +13,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.types.CollectionModelTest;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.RandomElements;
 import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.CollectionLoader;
@@ -113,13 +114,13 @@ public class SortedSetsModelTest extends CollectionModelTest<SortedSetsModelTest
         try (Workbench bench = new Workbench(openStore(), limits)) {
             for (List<String> members : List.of(small, List.of("a", longest, "b"), List.of("a", "b", longest))) {
                 RowBatch rowBatch = bench.store.newBatch();
-                CollectionLoader loader =
-                        SortedSets.loader(3, MetaRow.NO_EXPIRY, limits, rowBatch, bench.batch.rows()::newVersion);
+                CollectionLoader loader = SortedSetType.INSTANCE.loader(
+                        3, MetaRow.NO_EXPIRY, limits, rowBatch, bench.batch.rows()::newVersion);
                 members.forEach(member -> loader.scored(bytes(member), -0.0));
                 byte[] row = loader.row();
                 bench.store.write(rowBatch);
                 Workbench.Transcript drained = new Workbench.Transcript();
-                SortedSets.drain(0, key(0), row, bench.store, drained);
+                DataTypes.drain(0, key(0), row, bench.store, drained);
                 double expected = members.equals(small) ? 0.0 : -0.0;
                 assertEquals(List.of(expected, expected, expected), drained.scores);
                 for (String member : members) {
@@ -339,7 +340,7 @@ public class SortedSetsModelTest extends CollectionModelTest<SortedSetsModelTest
     }
 
     private static void checkSamples(Workbench bench, byte[] row, Model model, Random random) {
-        RandomElements sample = RandomElements.ofSortedSet(bench.batch, row, random);
+        RandomElements sample = RandomElements.of(bench.batch, row, random);
         int count = 1 + random.nextInt(model.scores.size() + 3);
         Set<String> seen = new HashSet<>();
         for (Element element : sample.distinct(count)) {
@@ -359,14 +360,14 @@ public class SortedSetsModelTest extends CollectionModelTest<SortedSetsModelTest
             return;
         }
         Workbench.Transcript drained = new Workbench.Transcript();
-        SortedSets.drain(0, key(number), row, bench.store, drained);
+        DataTypes.drain(0, key(number), row, bench.store, drained);
         assertEquals(drained.count, drained.elements.size());
         assertTrue(drained.ended);
         assertEquals(
                 model.ordered(), drained.elements.stream().map(Workbench::text).toList());
 
         RowBatch rowBatch = bench.store.newBatch();
-        CollectionLoader loader = SortedSets.loader(
+        CollectionLoader loader = SortedSetType.INSTANCE.loader(
                 drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch.rows()::newVersion);
         List<Integer> order = new ArrayList<>();
         for (int i = 0; i < drained.count; i++) {
@@ -379,7 +380,7 @@ public class SortedSetsModelTest extends CollectionModelTest<SortedSetsModelTest
         byte[] loaded = loader.row();
         bench.store.write(rowBatch);
         Workbench.Transcript again = new Workbench.Transcript();
-        SortedSets.drain(0, key(number), loaded, bench.store, again);
+        DataTypes.drain(0, key(number), loaded, bench.store, again);
         assertEquals(drained.count, again.count);
         assertEquals(
                 model.ordered(), again.elements.stream().map(Workbench::text).toList());

@@ -3,6 +3,7 @@ package io.cairn.testing.dataset;
 import static io.cairn.testing.Latin1.bytes;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import java.io.IOException;
@@ -64,6 +65,11 @@ public final class Dump implements EntrySink {
     public void string(int db, byte[] key, long expireAtMillis, byte[] value) {
         require(!open, "string within a key");
         put(db + "/" + text(key), new Entry(ValueType.STRING, expireAtMillis, text(value)));
+    }
+
+    @Override
+    public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) {
+        throw new AssertionError("unexpected value of type " + type);
     }
 
     @Override

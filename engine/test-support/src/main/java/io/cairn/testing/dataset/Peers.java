@@ -1,6 +1,7 @@
 package io.cairn.testing.dataset;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.testing.peer.RespClient;
@@ -135,6 +136,11 @@ public final class Peers {
             if (expireAtMillis != -1) {
                 client.succeed("PEXPIREAT", name, expireAtMillis);
             }
+        }
+
+        @Override
+        public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) {
+            throw new AssertionError("unexpected value of type " + type);
         }
 
         @Override

@@ -8,7 +8,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.engine.types.StoredValues;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.server.command.Reply;
 import io.cairn.snapshot.digest.KeyDigest;
 import io.cairn.snapshot.digest.KeyDigests;
@@ -99,7 +99,7 @@ final class ReplayableTest {
             for (keys.seekToFirst(); keys.valid(); keys.next()) {
                 int namespace = ByteBuffer.wrap(keys.key()).getInt();
                 byte[] key = Arrays.copyOfRange(keys.key(), Integer.BYTES, keys.key().length);
-                StoredValues.drain(namespace, key, keys.value(), store, sink);
+                DataTypes.drain(namespace, key, keys.value(), store, sink);
             }
         }
         return digests;

@@ -1,10 +1,11 @@
 package io.cairn.server.info;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.CommandBatch;
-import io.cairn.engine.types.StoredValues;
+import io.cairn.engine.types.DataTypes;
 import java.io.IOException;
 import java.io.InputStream;
 
@@ -45,7 +46,7 @@ final class ValueSize implements EntrySink {
     static long of(CommandBatch batch, byte[] row, long samples) {
         ValueSize size = new ValueSize(samples);
         try {
-            StoredValues.drain(batch, 0, new byte[0], row, size);
+            DataTypes.drain(batch, 0, new byte[0], row, size);
         } catch (EnoughException e) {
             return Math.round((double) size.seenBytes / size.seen * size.count);
         } catch (IOException e) {
@@ -74,6 +75,14 @@ final class ValueSize implements EntrySink {
     public void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value) throws IOException {
         add();
         seenBytes += length;
+    }
+
+    @Override
+    public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) throws IOException {
+        add();
+        for (ModuleValue.Field field = value.next(); field != null; field = value.next()) {
+            seenBytes += field instanceof ModuleValue.Text text ? text.length() : Long.BYTES;
+        }
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.cairn.server.crash;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
@@ -11,7 +12,7 @@ import io.cairn.engine.rows.JoinedCursor;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
-import io.cairn.engine.types.StoredValues;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.snapshot.digest.DumpDigest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -89,9 +90,9 @@ final class Contents {
                 if (MetaRow.inRows(row)) {
                     versions.add(MetaRow.version(row));
                 }
-                StoredValues.drain(db, key, row, view, digest);
+                DataTypes.drain(db, key, row, view, digest);
                 if (key.length > 0 && key[0] != 'x') {
-                    StoredValues.drain(db, key, row, view, new Texts());
+                    DataTypes.drain(db, key, row, view, new Texts());
                 }
             }
         }
@@ -173,6 +174,11 @@ final class Contents {
         @Override
         public void string(int db, byte[] key, long expireAtMillis, byte[] value) {
             values.put(db + "/" + text(key), text(value) + expiry(expireAtMillis));
+        }
+
+        @Override
+        public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) {
+            throw new AssertionError("unexpected value of type " + type);
         }
 
         @Override

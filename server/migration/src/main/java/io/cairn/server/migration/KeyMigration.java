@@ -11,7 +11,8 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.engine.types.StoredValues;
+import io.cairn.engine.types.DataTypes;
+import io.cairn.engine.types.spi.ValueChunks;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
@@ -428,7 +429,7 @@ final class KeyMigration {
                 transfer.restore(item.key, ttlMillis, batch, row, request.replace() || item.again);
                 return true;
             }
-            boolean hasMany = inCluster && StoredValues.count(row) > LARGE_COUNT;
+            boolean hasMany = inCluster && DataTypes.count(row) > LARGE_COUNT;
             payload = hasMany ? null : Payload.upTo(batch, row, LARGE_BYTES, transfer.isForValkey());
             if (payload == null) {
                 item.isLarge = true;
@@ -566,15 +567,6 @@ final class KeyMigration {
             return Objects.requireNonNull(chunks).isAtEnd();
         }
 
-        private ValueChunks chunks(byte[] row) {
-            return switch (MetaRow.type(row)) {
-                case STRING -> new StringChunks(name, row);
-                case LIST -> new ListChunks(name, row);
-                case STREAM -> new StreamChunks(batch, name, row);
-                case SET, ZSET, HASH -> new MemberChunks(name, row);
-            };
-        }
-
         /** Returns the next chunk, or null if the value has been replaced or modified too much. */
         private @Nullable List<byte[][]> next(Runnable unlock) {
             byte[] row = batch.read(call.db(), item.key);
@@ -585,7 +577,7 @@ final class KeyMigration {
             ModifiedRows writes = item.writes;
             if (all == null || writes == null) {
                 follow(item, row);
-                all = chunks(row);
+                all = DataTypes.of(row).chunks(batch, name, row, Payload::of);
                 chunks = all;
                 return all.next(batch, row, Set.of(), unlock);
             }

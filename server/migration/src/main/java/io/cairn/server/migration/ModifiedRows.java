@@ -4,7 +4,8 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.types.MemberRows;
+import io.cairn.engine.types.DataTypes;
+import io.cairn.engine.types.spi.ValueChunks;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.Set;
@@ -17,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 final class ModifiedRows implements Watches.Listener {
-    /** The memory limit for the tracked row keys, and for the data resent for them. */
-    static final long MAX_BYTES = Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 64);
-
     private static final int BYTES_OF_OBJECTS = 100; // The object overhead per row key.
 
     private final ValueType type;
@@ -43,14 +41,14 @@ final class ModifiedRows implements Watches.Listener {
         if (ByteBuffer.wrap(row).getLong() != version) {
             return;
         }
-        byte[] changed = family == Family.ROWS ? row : type == ValueType.HASH ? MemberRows.ofTime(row) : null;
+        byte[] changed = family == Family.ROWS ? row : DataTypes.of(type).indexedRow(row);
         if (changed != null) {
             add(changed);
         }
     }
 
     private synchronized void add(byte[] row) {
-        if (bytes <= MAX_BYTES && rows.add(ByteBuffer.wrap(row))) {
+        if (bytes <= ValueChunks.MAX_RESENT_BYTES && rows.add(ByteBuffer.wrap(row))) {
             bytes += row.length + BYTES_OF_OBJECTS;
         }
     }
@@ -62,7 +60,7 @@ final class ModifiedRows implements Watches.Listener {
 
     /** Returns the ROWS keys modified since the last call, or null if there were too many to track. */
     synchronized @Nullable Set<ByteBuffer> take() {
-        Set<ByteBuffer> taken = bytes > MAX_BYTES ? null : rows;
+        Set<ByteBuffer> taken = bytes > ValueChunks.MAX_RESENT_BYTES ? null : rows;
         rows = new HashSet<>();
         bytes = 0;
         return taken;

@@ -1,6 +1,7 @@
 package io.cairn.server.persistence;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import java.io.IOException;
@@ -13,13 +14,16 @@ import java.util.BitSet;
  * <p><i>Confined to the loading thread.</i>
  */
 final class UnexpiredKeys implements EntrySink {
+    private static final EntrySink DISCARD = new Discarding();
+
     private final EntrySink sink;
     private long nowMillis;
-    private boolean due;
+    private EntrySink selected;
     private long leftOut;
 
     UnexpiredKeys(EntrySink sink, long nowMillis) {
         this.sink = sink;
+        this.selected = sink;
         this.nowMillis = nowMillis;
     }
 
@@ -33,76 +37,63 @@ final class UnexpiredKeys implements EntrySink {
         return leftOut;
     }
 
-    private boolean isDue(long expireAtMillis) {
+    /** Selects the receiver of the next key. */
+    private EntrySink select(long expireAtMillis) {
         boolean isDue = expireAtMillis >= 0 && expireAtMillis <= nowMillis;
         leftOut += isDue ? 1 : 0;
-        return isDue;
+        selected = isDue ? DISCARD : sink;
+        return selected;
     }
 
     @Override
     public void string(int db, byte[] key, long expireAtMillis, byte[] value) throws IOException {
-        if (!isDue(expireAtMillis)) {
-            sink.string(db, key, expireAtMillis, value);
-        }
+        select(expireAtMillis).string(db, key, expireAtMillis, value);
     }
 
     @Override
     public void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value) throws IOException {
-        if (!isDue(expireAtMillis)) {
-            sink.longString(db, key, expireAtMillis, length, value);
-        }
+        select(expireAtMillis).longString(db, key, expireAtMillis, length, value);
+    }
+
+    @Override
+    public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) throws IOException {
+        select(expireAtMillis).module(db, key, expireAtMillis, type, value);
     }
 
     @Override
     public void begin(int db, byte[] key, long expireAtMillis, ValueType type, long count) throws IOException {
-        due = isDue(expireAtMillis);
-        if (!due) {
-            sink.begin(db, key, expireAtMillis, type, count);
-        }
+        select(expireAtMillis).begin(db, key, expireAtMillis, type, count);
     }
 
     @Override
     public void element(byte[] element) throws IOException {
-        if (!due) {
-            sink.element(element);
-        }
+        selected.element(element);
     }
 
     @Override
     public void pair(byte[] field, byte[] value) throws IOException {
-        if (!due) {
-            sink.pair(field, value);
-        }
+        selected.pair(field, value);
     }
 
     @Override
     public void beginTimedHash(int db, byte[] key, long expireAtMillis, long count, long firstMillis)
             throws IOException {
-        due = isDue(expireAtMillis);
-        if (!due) {
-            sink.beginTimedHash(db, key, expireAtMillis, count, firstMillis);
-        }
+        select(expireAtMillis).beginTimedHash(db, key, expireAtMillis, count, firstMillis);
     }
 
     @Override
     public void timedPair(byte[] field, byte[] value, long fieldExpireAtMillis) throws IOException {
-        if (!due) {
-            sink.timedPair(field, value, fieldExpireAtMillis);
-        }
+        selected.timedPair(field, value, fieldExpireAtMillis);
     }
 
     @Override
     public void scored(byte[] member, double score) throws IOException {
-        if (!due) {
-            sink.scored(member, score);
-        }
+        selected.scored(member, score);
     }
 
     @Override
     public void part(StreamPart part) throws IOException {
-        if (!due) {
-            sink.part(part);
-        }
+        selected.part(part);
     }
 
     @Override
@@ -117,8 +108,6 @@ final class UnexpiredKeys implements EntrySink {
 
     @Override
     public void end() throws IOException {
-        if (!due) {
-            sink.end();
-        }
+        selected.end();
     }
 }

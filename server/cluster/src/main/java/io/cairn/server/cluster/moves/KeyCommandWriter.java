@@ -1,11 +1,13 @@
 package io.cairn.server.cluster.moves;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.types.DataTypes;
+import io.cairn.engine.types.spi.ValueCommands;
 import io.cairn.server.command.Doubles;
-import io.cairn.server.command.keys.ValueCommands;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -21,19 +23,12 @@ import java.util.List;
  * <p><i>Confined to the calling thread.</i>
  */
 final class KeyCommandWriter implements EntrySink {
-    /** Receives the commands. */
-    @FunctionalInterface
-    interface Output {
-        /** Receives the next command. */
-        void command(byte[]... words) throws IOException;
-    }
-
     private static final int ELEMENTS = 64;
     private static final int BYTES = 64 << 10;
     private static final int STRING_BYTES = 1 << 20; // The chunk size for long strings.
     private static final StreamId FIRST = new StreamId(0, 1);
 
-    private final Output output;
+    private final ValueCommands.Output output;
     private final boolean knowsProducers;
     private final boolean knowsNack;
     private final List<byte[]> buffered = new ArrayList<>(); // The elements for the next command.
@@ -53,7 +48,7 @@ final class KeyCommandWriter implements EntrySink {
      * @param knowsProducers whether the target supports XCFGSET and XIDMPRECORD
      * @param knowsNack whether the target supports XNACK
      */
-    KeyCommandWriter(Output output, boolean knowsProducers, boolean knowsNack) {
+    KeyCommandWriter(ValueCommands.Output output, boolean knowsProducers, boolean knowsNack) {
         this.output = output;
         this.knowsProducers = knowsProducers;
         this.knowsNack = knowsNack;
@@ -69,8 +64,15 @@ final class KeyCommandWriter implements EntrySink {
     public void longString(int db, byte[] name, long dueMillis, int length, InputStream value) throws IOException {
         string(db, name, dueMillis, value.readNBytes(STRING_BYTES));
         for (byte[] part = value.readNBytes(STRING_BYTES); part.length > 0; part = value.readNBytes(STRING_BYTES)) {
-            output.command(commands.add(ValueType.STRING, List.of(part)));
+            output.command(commands.of("APPEND", part));
         }
+    }
+
+    @Override
+    public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) throws IOException {
+        begin(db, key, expireAtMillis, type, 1);
+        DataTypes.module(type).rewrite(value, commands, output);
+        end();
     }
 
     @Override
@@ -117,7 +119,7 @@ final class KeyCommandWriter implements EntrySink {
 
     private void sendElements() throws IOException {
         if (!buffered.isEmpty()) {
-            output.command(commands.add(type, buffered));
+            output.command(commands.of(DataTypes.collection(type).addCommand(), buffered));
             buffered.clear();
             elements = 0;
             bytes = 0;

@@ -2,8 +2,6 @@ package io.cairn.server.command.functions;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FunctionLibrary;
-import io.cairn.engine.entry.StreamPart;
-import io.cairn.engine.entry.ValueType;
 import io.cairn.server.command.CommandException;
 import io.cairn.snapshot.rdb.Crc64;
 import io.cairn.snapshot.rdb.RdbEvents;
@@ -81,7 +79,7 @@ final class LibraryPayload {
             if (bytes > 0 && (payload[0] & 0xFF) != LIBRARY) {
                 throw new CommandException("ERR given type is not a function");
             }
-            if (reader.read(libraries, RdbEvents.NONE) != length || libraries.sawKey) {
+            if (reader.read(libraries, RdbEvents.NONE) != length || reader.keys() > 0) {
                 throw new CommandException("ERR given type is not a function");
             }
             return libraries.found;
@@ -105,49 +103,12 @@ final class LibraryPayload {
         throw new CommandException("ERR DUMP payload version or checksum are wrong");
     }
 
-    /** Collects the libraries and records whether the payload contains a key, which is invalid. */
-    private static final class Collected implements EntrySink {
+    private static final class Collected extends EntrySink.Discarding {
         private final List<FunctionLibrary> found = new ArrayList<>();
-        private boolean sawKey;
 
         @Override
         public void library(byte[] code) {
             found.add(FunctionLibrary.of(code));
-        }
-
-        @Override
-        public void string(int db, byte[] key, long expireAtMillis, byte[] value) {
-            sawKey = true;
-        }
-
-        @Override
-        public void begin(int db, byte[] key, long expireAtMillis, ValueType type, long count) {
-            sawKey = true;
-        }
-
-        @Override
-        public void element(byte[] element) {
-            // Key contents are ignored.
-        }
-
-        @Override
-        public void pair(byte[] field, byte[] value) {
-            // Key contents are ignored.
-        }
-
-        @Override
-        public void scored(byte[] member, double score) {
-            // Key contents are ignored.
-        }
-
-        @Override
-        public void part(StreamPart part) {
-            // Key contents are ignored.
-        }
-
-        @Override
-        public void end() {
-            // Key contents are ignored.
         }
     }
 }

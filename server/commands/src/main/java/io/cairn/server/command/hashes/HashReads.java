@@ -115,7 +115,7 @@ final class HashReads {
             if (row == null) {
                 return Reply.NULL;
             }
-            RandomElements sample = RandomElements.ofHash(call.batch(), row, ThreadLocalRandom.current());
+            RandomElements sample = RandomElements.of(call.batch(), row, ThreadLocalRandom.current());
             return sample.isEmpty() ? Reply.NULL : field(sample.one());
         }
         long count = Draws.count(call, 2);
@@ -130,7 +130,7 @@ final class HashReads {
         if (row == null || count == 0) {
             return Reply.EMPTY_ARRAY;
         }
-        RandomElements sample = RandomElements.ofHash(call.batch(), row, ThreadLocalRandom.current());
+        RandomElements sample = RandomElements.of(call.batch(), row, ThreadLocalRandom.current());
         if (sample.isEmpty()) {
             return Reply.EMPTY_ARRAY;
         }

@@ -2,17 +2,16 @@ package io.cairn.server.command.keys;
 
 import static io.cairn.server.command.TextBytes.ascii;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.KeyAccessStats;
 import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.ValueBuilder;
 import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.hash.HashEdit;
 import io.cairn.engine.types.hash.Hashes;
-import io.cairn.engine.types.string.Strings;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Expiry;
@@ -96,11 +95,9 @@ final class Dumps {
 
     /** The approximate payload size. For a collection, the only way to find it is to serialize and discard it. */
     private static long bytes(CommandBatch batch, byte[] row) {
-        if (MetaRow.type(row) == ValueType.STRING) {
-            return Strings.length(row);
-        }
+        long known = DataTypes.of(row).bytes(row);
         try {
-            return Payload.stream(batch, row, false, chunk -> {});
+            return known >= 0 ? known : Payload.stream(batch, row, false, chunk -> {});
         } catch (IOException e) {
             throw new IllegalStateException("unexpected I/O error on an in-memory buffer", e);
         }

@@ -4,7 +4,8 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
-import io.cairn.engine.types.StoredValues;
+import io.cairn.engine.types.DataTypes;
+import io.cairn.engine.types.spi.ValueChunks;
 import io.cairn.engine.types.stream.StoredStream;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.snapshot.rdb.Crc64;
@@ -101,8 +102,8 @@ public final class Payload {
 
     /** Like {@link #of(CommandBatch, byte[])}, but returns null if the payload would exceed {@code maxBytes}. */
     public static @Nullable Payload upTo(CommandBatch batch, byte[] row, long maxBytes, boolean forValkey) {
-        if (MetaRow.type(row) == ValueType.STRING && Strings.length(row) > maxBytes) {
-            return null; // avoids reading the entire string first
+        if (DataTypes.of(row).bytes(row) > maxBytes) {
+            return null; // avoids reading the entire value first
         }
         try {
             return of(batch, row, version(batch, row, forValkey), maxBytes);
@@ -140,10 +141,9 @@ public final class Payload {
         }
     }
 
-    /** Serializes a stream without its entries, but with its groups, consumers and producers. */
-    public static Payload ofGroups(CommandBatch batch, byte[] row) {
-        return written(
-                version(row, false), Long.MAX_VALUE, sink -> StoredValues.drainGroups(batch, 0, NO_NAME, row, sink));
+    /** Implements {@link ValueChunks.Serializer}. */
+    public static byte[] of(byte[] row, ValueChunks.Source value) {
+        return written(version(row, false), Long.MAX_VALUE, value).toArray();
     }
 
     private static Payload of(CommandBatch batch, byte[] row, int version) {
@@ -155,11 +155,7 @@ public final class Payload {
     }
 
     private static void drain(CommandBatch batch, byte[] row, EntrySink sink) throws IOException {
-        StoredValues.drain(batch, 0, NO_NAME, MetaRow.withExpiry(row, MetaRow.NO_EXPIRY), sink);
-    }
-
-    private interface Value {
-        void writeTo(EntrySink sink) throws IOException;
+        DataTypes.drain(batch, 0, NO_NAME, MetaRow.withExpiry(row, MetaRow.NO_EXPIRY), sink);
     }
 
     private static final class TooLargeException extends RuntimeException {
@@ -170,7 +166,7 @@ public final class Payload {
         }
     }
 
-    private static Payload written(int version, long maxBytes, Value value) {
+    private static Payload written(int version, long maxBytes, ValueChunks.Source value) {
         Payload payload = new Payload(maxBytes);
         try {
             payload.write(version, value);
@@ -180,7 +176,7 @@ public final class Payload {
         return payload;
     }
 
-    private void write(int version, Value value) throws IOException {
+    private void write(int version, ValueChunks.Source value) throws IOException {
         RdbDialect dialect = switch (version) {
             case VERSION -> RdbDialect.COMMON;
             case VALKEY_VERSION -> RdbDialect.VALKEY_9;

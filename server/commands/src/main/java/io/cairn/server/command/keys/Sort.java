@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.keyspace.event.Event;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.ValueBuilder;
 import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.hash.HashEdit;
@@ -141,7 +142,7 @@ final class Sort implements SortPattern.Values {
     private Reply run() {
         byte[] row = row(call.arg(1));
         ValueType type = row == null ? ValueType.LIST : MetaRow.type(row);
-        if (type == ValueType.STRING || type == ValueType.HASH || type == ValueType.STREAM) {
+        if (type != ValueType.LIST && type != ValueType.SET && type != ValueType.ZSET) {
             throw CommandException.wrongType();
         }
         Caller caller = call.caller();
@@ -152,7 +153,7 @@ final class Sort implements SortPattern.Values {
             alpha = true;
             by = null;
         }
-        int size = row == null ? 0 : size(type, row);
+        int size = row == null ? 0 : Math.toIntExact(DataTypes.count(row));
         int start = (int) Math.min(Math.max(limitStart, 0), size);
         int end = (int) Math.min(limitCount < 0 ? size : limitCount, size - start) + start;
         long read = sorts ? size : end - start;
@@ -163,15 +164,6 @@ final class Sort implements SortPattern.Values {
         }
         List<byte @Nullable []> output = output(elements);
         return store == null ? reply(output) : store(store, output, type);
-    }
-
-    private static int size(ValueType type, byte[] row) {
-        return Math.toIntExact(
-                switch (type) {
-                    case LIST -> Lists.size(row);
-                    case SET -> Sets.count(row);
-                    default -> SortedSets.size(row);
-                });
     }
 
     /**
@@ -208,7 +200,7 @@ final class Sort implements SortPattern.Values {
     private List<byte[]> elements(ValueType type, byte[] row, int start, int end) {
         CommandBatch batch = call.batch();
         boolean reverse = !sorts && descending;
-        int size = size(type, row);
+        int size = Math.toIntExact(DataTypes.count(row));
         int first = reverse ? size - end : start;
         int last = (reverse ? size - start : end) - 1;
         List<byte[]> elements = new ArrayList<>(end - start);

@@ -114,6 +114,6 @@ final class RandomMembers {
     }
 
     private static RandomElements sample(Call call, byte[] row) {
-        return RandomElements.ofSet(call.batch(), row, ThreadLocalRandom.current());
+        return RandomElements.of(call.batch(), row, ThreadLocalRandom.current());
     }
 }

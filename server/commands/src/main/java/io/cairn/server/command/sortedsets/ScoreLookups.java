@@ -150,7 +150,7 @@ final class ScoreLookups {
     }
 
     private static RandomElements sample(Call call, byte[] row) {
-        return RandomElements.ofSortedSet(call.batch(), row, ThreadLocalRandom.current());
+        return RandomElements.of(call.batch(), row, ThreadLocalRandom.current());
     }
 
     private static Reply zscan(Call call) {

@@ -1,9 +1,9 @@
-package io.cairn.server.command.keys;
+package io.cairn.engine.types.spi;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
-import io.cairn.engine.entry.ValueType;
-import io.cairn.server.command.Numbers;
+import io.cairn.engine.types.element.CanonicalInteger;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,6 +16,13 @@ import java.util.List;
  * <p><i>Immutable.</i>
  */
 public final class ValueCommands {
+    /** Receives commands. */
+    @FunctionalInterface
+    public interface Output {
+        /** Receives the next command. */
+        void command(byte[]... arguments) throws IOException;
+    }
+
     private final byte[] key;
 
     /** Creates a builder of commands on the given key. */
@@ -47,26 +54,12 @@ public final class ValueCommands {
         } else if (argument instanceof String keyword) {
             command.add(keyword.getBytes(StandardCharsets.US_ASCII));
         } else if (argument instanceof Long || argument instanceof Integer) {
-            command.add(Numbers.bytes(((Number) argument).longValue()));
+            command.add(CanonicalInteger.text(((Number) argument).longValue()));
         } else if (argument instanceof StreamId id) {
             command.add(id.text());
         } else {
             ((Collection<?>) argument).forEach(each -> encode(each, command));
         }
-    }
-
-    /** Appends to a string or list, or adds members, score-member pairs or field-value pairs to a collection. */
-    public byte[][] add(ValueType type, List<byte[]> elements) {
-        return of(
-                switch (type) {
-                    case STRING -> "APPEND";
-                    case LIST -> "RPUSH";
-                    case SET -> "SADD";
-                    case ZSET -> "ZADD";
-                    case HASH -> "HSET";
-                    case STREAM -> throw new IllegalArgumentException("stream entries need IDs");
-                },
-                elements);
     }
 
     /** Appends a stream entry. */

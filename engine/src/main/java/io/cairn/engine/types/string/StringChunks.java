@@ -1,9 +1,7 @@
-package io.cairn.server.migration;
+package io.cairn.engine.types.string;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.CommandBatch;
-import io.cairn.engine.types.string.Strings;
-import java.util.List;
+import io.cairn.engine.types.spi.ValueChunks;
 
 /**
  * Transfers a string in chunks, using APPEND for new data and SETRANGE for modified ranges.
@@ -18,7 +16,7 @@ final class StringChunks extends ValueChunks {
     }
 
     @Override
-    boolean resend(CommandBatch batch, byte[] row, byte[] rowKey) {
+    protected boolean resend(CommandBatch batch, byte[] row, byte[] rowKey) {
         long from = Strings.offset(rowKey);
         int count = (int) (Math.min(position, from + Strings.CHUNK_BYTES) - from);
         if (count > 0) {
@@ -29,16 +27,16 @@ final class StringChunks extends ValueChunks {
     }
 
     @Override
-    boolean hasIndependentRows() {
+    protected boolean hasIndependentRows() {
         return true;
     }
 
     @Override
-    boolean more(CommandBatch batch, byte[] row) {
+    protected boolean more(CommandBatch batch, byte[] row) {
         long length = Strings.length(row);
         int count = (int) Math.min(CHUNK_BYTES, length - position);
         if (count > 0) {
-            add(commands.add(ValueType.STRING, List.of(Strings.readRange(batch, row, position, count))));
+            add("APPEND", Strings.readRange(batch, row, position, count));
         }
         position += count;
         appended(count);

@@ -1,19 +1,12 @@
-package io.cairn.server.migration;
+package io.cairn.engine.types.stream;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.types.element.BatchElements;
+import io.cairn.engine.types.element.CanonicalInteger;
 import io.cairn.engine.types.element.Packed;
-import io.cairn.engine.types.stream.EntryCursor;
-import io.cairn.engine.types.stream.PendingEntry;
-import io.cairn.engine.types.stream.ProducerState;
-import io.cairn.engine.types.stream.StoredStream;
-import io.cairn.engine.types.stream.StreamConsumer;
-import io.cairn.engine.types.stream.StreamGroup;
-import io.cairn.engine.types.stream.StreamProducers;
-import io.cairn.engine.types.stream.StreamRow;
-import io.cairn.server.command.Numbers;
-import io.cairn.server.command.keys.Payload;
+import io.cairn.engine.types.spi.ValueChunks;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -54,12 +47,14 @@ final class StreamChunks extends ValueChunks {
     // The producer messages of entries that have not been sent yet.
     private final NavigableMap<StreamId, StreamProducers.Message> messages = new TreeMap<>();
     private final ProducerState producers;
+    private final Serializer serializer;
     private StoredStream stream;
     private StreamId sent = StreamId.ZERO; // The copy is complete up to this ID.
     private boolean isBegun;
 
-    StreamChunks(CommandBatch batch, byte[] name, byte[] row) {
+    StreamChunks(CommandBatch batch, byte[] name, byte[] row, Serializer serializer) {
         super(name, StoredStream.length(row));
+        this.serializer = serializer;
         stream = StoredStream.of(batch, row);
         producers = stream.producers();
     }
@@ -69,10 +64,11 @@ final class StreamChunks extends ValueChunks {
     }
 
     @Override
-    void follow(CommandBatch batch, byte[] row) {
+    protected void follow(CommandBatch batch, byte[] row) {
         stream = StoredStream.of(batch, row);
         if (!isBegun) {
-            add("RESTORE", MIN_UNFINISHED_MILLIS, Payload.ofGroups(batch, row).toArray());
+            Source groupsOnly = sink -> StreamDrain.drainGroups(0, new byte[0], row, new BatchElements(batch), sink);
+            add("RESTORE", MIN_UNFINISHED_MILLIS, serializer.payload(row, groupsOnly));
             for (StreamGroup group : stream.groups()) {
                 groups.add(ByteBuffer.wrap(group.name()));
                 group.consumers().stream()
@@ -87,7 +83,7 @@ final class StreamChunks extends ValueChunks {
     // ---- modified rows
 
     @Override
-    boolean resend(CommandBatch batch, byte[] row, byte[] rowKey) {
+    protected boolean resend(CommandBatch batch, byte[] row, byte[] rowKey) {
         if (stream.producers().durationSeconds() != producers.durationSeconds()
                 || stream.producers().max() != producers.max()) {
             return false; // Changing these settings clears all producer messages.
@@ -180,7 +176,7 @@ final class StreamChunks extends ValueChunks {
     // ---- new entries
 
     @Override
-    boolean more(CommandBatch batch, byte[] row) {
+    protected boolean more(CommandBatch batch, byte[] row) {
         StreamId to = sent.isLast() ? sent : entries();
         claims.forEach((delivery, ids) -> add(commands.claim(
                 text(delivery.consumer.group),
@@ -271,7 +267,7 @@ final class StreamChunks extends ValueChunks {
     // ---- final state
 
     @Override
-    void end() {
+    protected void end() {
         add(commands.state(stream.state()));
         // Sets entries-read again, because it was capped at the number of entries added by then.
         for (ByteBuffer name : groups) {
@@ -291,16 +287,19 @@ final class StreamChunks extends ValueChunks {
     }
 
     @Override
-    List<byte[]> extraState() {
+    public List<byte[]> extraState() {
         List<byte[]> words = new ArrayList<>();
-        words.add(Numbers.bytes(stream.producers().added()));
-        words.add(Numbers.bytes(stream.producers().duplicates()));
+        words.add(CanonicalInteger.text(stream.producers().added()));
+        words.add(CanonicalInteger.text(stream.producers().duplicates()));
         for (Consumer each : seen) {
             StreamGroup group = stream.group(text(each.group));
             StreamConsumer consumer = group == null ? null : group.consumer(text(each.name));
             if (consumer != null) {
                 Collections.addAll(words, text(each.group), text(each.name));
-                Collections.addAll(words, Numbers.bytes(consumer.seenMillis()), Numbers.bytes(consumer.activeMillis()));
+                Collections.addAll(
+                        words,
+                        CanonicalInteger.text(consumer.seenMillis()),
+                        CanonicalInteger.text(consumer.activeMillis()));
             }
         }
         return words;

@@ -1,8 +1,7 @@
-package io.cairn.server.migration;
+package io.cairn.engine.types.list;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.CommandBatch;
-import io.cairn.engine.types.list.Lists;
+import io.cairn.engine.types.spi.ValueChunks;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -26,7 +25,7 @@ final class ListChunks extends ValueChunks {
     }
 
     @Override
-    void follow(CommandBatch batch, byte[] row) {
+    protected void follow(CommandBatch batch, byte[] row) {
         long first = Lists.head(row);
         long after = first + Lists.size(row);
         if (first >= end || after <= head) {
@@ -46,7 +45,7 @@ final class ListChunks extends ValueChunks {
     }
 
     @Override
-    boolean resend(CommandBatch batch, byte[] row, byte[] rowKey) {
+    protected boolean resend(CommandBatch batch, byte[] row, byte[] rowKey) {
         Lists.visitRow(batch, row, rowKey, head, end, (position, item) -> {
             add("LSET", position - head, item);
             reread(item.length);
@@ -55,7 +54,7 @@ final class ListChunks extends ValueChunks {
     }
 
     @Override
-    boolean more(CommandBatch batch, byte[] row) {
+    protected boolean more(CommandBatch batch, byte[] row) {
         long first = Lists.head(row);
         long after = first + Lists.size(row);
         if (first < head) {
@@ -66,7 +65,7 @@ final class ListChunks extends ValueChunks {
         head = first;
         long to = Math.min(after, end + elements());
         if (to > end) {
-            add(commands.add(ValueType.LIST, Lists.range(batch, row, end - first, to - first - 1)));
+            add("RPUSH", Lists.range(batch, row, end - first, to - first - 1));
         }
         if (over > 0) {
             add("LPOP", over);

@@ -1,7 +1,8 @@
-package io.cairn.server.migration;
+package io.cairn.engine.types.spi;
 
+import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.batch.CommandBatch;
-import io.cairn.server.command.keys.ValueCommands;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,18 +19,33 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the batch's thread.</i>
  */
-abstract class ValueChunks {
+public abstract class ValueChunks {
     /** The target size of a chunk. */
-    static final int CHUNK_BYTES = 256 << 10;
+    protected static final int CHUNK_BYTES = 256 << 10;
 
     /** The maximum number of elements in a chunk. */
-    static final int MAX_ELEMENTS = 2_000;
+    protected static final int MAX_ELEMENTS = 2_000;
 
     /** The minimum TTL of an incomplete value on the target. */
-    static final long MIN_UNFINISHED_MILLIS = 60_000;
+    public static final long MIN_UNFINISHED_MILLIS = 60_000;
+
+    /** The memory limit for the keys of modified rows, and for the data resent for them. */
+    public static final long MAX_RESENT_BYTES =
+            Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 64);
+
+    /** Returns the DUMP payload of a value. The RDB codec is not part of the engine. */
+    public interface Serializer {
+        /** Serializes what {@code value} sends, in the RDB version that the value of the meta row needs. */
+        byte[] payload(byte[] row, Source value);
+    }
+
+    /** Sends one value to a sink. */
+    public interface Source {
+        void writeTo(EntrySink sink) throws IOException;
+    }
 
     /** Builds the commands on the temporary key. */
-    final ValueCommands commands;
+    protected final ValueCommands commands;
 
     private List<byte[][]> chunk = new ArrayList<>();
     private long elements = 16;
@@ -41,18 +57,18 @@ abstract class ValueChunks {
      * @param length the initial length of an appendable value; once twice that has been sent, writes are blocked so
      *     that the transfer can finish
      */
-    ValueChunks(byte[] name, long length) {
+    protected ValueChunks(byte[] name, long length) {
         this.commands = new ValueCommands(name);
         this.left = 2 * length;
     }
 
     /** Returns whether the last chunk reached the end of the value. */
-    final boolean isAtEnd() {
+    public final boolean isAtEnd() {
         return isAtEnd;
     }
 
     /** Returns whether clients append to the value faster than it is sent. */
-    final boolean isBehind() {
+    public final boolean isBehind() {
         return left < 0;
     }
 
@@ -62,7 +78,8 @@ abstract class ValueChunks {
      *
      * @param unlock releases the key's lock; called before the slowest step, if the type allows that
      */
-    final @Nullable List<byte[][]> next(CommandBatch batch, byte[] row, Set<ByteBuffer> written, Runnable unlock) {
+    public final @Nullable List<byte[][]> next(
+            CommandBatch batch, byte[] row, Set<ByteBuffer> written, Runnable unlock) {
         chunk = new ArrayList<>();
         resent = 0;
         follow(batch, row);
@@ -70,7 +87,7 @@ abstract class ValueChunks {
         written.forEach(key -> keys.add(key.array()));
         keys.sort(Arrays::compareUnsigned);
         for (byte[] key : keys) {
-            if (resent > ModifiedRows.MAX_BYTES || !resend(batch, row, key)) {
+            if (resent > MAX_RESENT_BYTES || !resend(batch, row, key)) {
                 return null;
             }
         }
@@ -90,65 +107,65 @@ abstract class ValueChunks {
     }
 
     /** Returns the final commands. The value must be locked. */
-    final List<byte[][]> last() {
+    public final List<byte[][]> last() {
         chunk = new ArrayList<>();
         end();
         return chunk;
     }
 
     /** Adds the commands that follow from the meta row alone. Called first for each chunk. */
-    void follow(CommandBatch batch, byte[] row) {}
+    protected void follow(CommandBatch batch, byte[] row) {}
 
     /**
      * Adds the commands that resend or delete a modified row. Returns false if the change cannot be derived from the
      * row. Rows are passed in key order.
      */
-    abstract boolean resend(CommandBatch batch, byte[] row, byte[] rowKey);
+    protected abstract boolean resend(CommandBatch batch, byte[] row, byte[] rowKey);
 
     /**
      * Returns whether rows can be read without the key's lock, because each is independent of the others. A row that is
      * modified after being read is tracked and resent.
      */
-    boolean hasIndependentRows() {
+    protected boolean hasIndependentRows() {
         return false;
     }
 
     /** Adds the commands that copy the next part of the value. Returns whether the end was reached. */
-    abstract boolean more(CommandBatch batch, byte[] row);
+    protected abstract boolean more(CommandBatch batch, byte[] row);
 
     /** Adds the commands for state that the chunks do not carry. */
-    void end() {}
+    protected void end() {}
 
     /**
-     * Returns the stream state that no standard command can set, as arguments for {@link RenameAsking}; empty for other
+     * Returns the stream state that no standard command can set, as arguments for RENAME-ASKING; empty for other
      * types.
      */
-    List<byte[]> extraState() {
+    public List<byte[]> extraState() {
         return List.of();
     }
 
     /** Returns the number of elements for the next chunk, based on the sizes seen so far. */
-    final long elements() {
+    protected final long elements() {
         return elements;
     }
 
     /** Counts the elements or bytes sent of an appendable value. */
-    final void appended(long count) {
+    protected final void appended(long count) {
         left -= count;
     }
 
     /** Counts resent bytes. */
-    final void reread(long bytes) {
+    protected final void reread(long bytes) {
         resent += bytes;
     }
 
     /** Adds a command to the chunk. */
-    final void add(byte[][] command) {
+    protected final void add(byte[][] command) {
         chunk.add(command);
     }
 
     /** Adds a command on the temporary key to the chunk; see {@link ValueCommands#of}. */
-    final void add(String command, Object... arguments) {
+    protected final void add(String command, Object... arguments) {
         add(commands.of(command, arguments));
     }
 }
