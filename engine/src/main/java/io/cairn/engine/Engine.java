@@ -9,11 +9,12 @@ import io.cairn.engine.directory.InitialData;
 import io.cairn.engine.directory.LostWrites;
 import io.cairn.engine.directory.ResumeNote;
 import io.cairn.engine.directory.Staging;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.StepObserver;
+import io.cairn.engine.maintenance.Eviction;
 import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.maintenance.Janitor;
 import io.cairn.engine.recovery.DirectoryOpener;
@@ -68,6 +69,7 @@ public final class Engine implements Closeable {
     private final ReplicationHistory history;
     private final KeyspaceReplacer replacer;
     private final Janitor janitor;
+    private final Eviction eviction;
     private final Evictor evictor;
     private final Applier applier;
     private final StorageReopener reopener;
@@ -76,18 +78,19 @@ public final class Engine implements Closeable {
 
     private Engine(DataDirectory data, EngineOptions options, EngineContext context, CommandExecutor executor) {
         this.executor = executor;
-        this.applier = new Applier(context, new CommandBatch(context, true), executor);
+        this.applier = new Applier(context, new CommittableBatch(context, true), executor);
         this.data = data;
         this.startupCheck = StartupCheck.start(data, options);
         this.options = options;
         this.context = context;
         context.committed().tail(new UnconfirmedTail(executor));
-        CommandBatch control = new CommandBatch(context, true);
+        CommittableBatch control = new CommittableBatch(context, true);
         this.active = new ActiveGeneration(data, options, context, control);
         this.history = new ReplicationHistory(data, options, active, control, executor, applier);
         this.replacer = new KeyspaceReplacer(data, options, context, active, executor, applier);
-        this.evictor = new Evictor(context);
-        this.janitor = new Janitor(data, active, evictor, context, options);
+        this.eviction = new Eviction(context);
+        this.evictor = new Evictor(context, eviction);
+        this.janitor = new Janitor(data, active, eviction, evictor, context, options);
         this.reopener = new StorageReopener(active, replacer, options.clock());
         this.repair = new Repair(data, active, replacer, options.clock());
         this.storageWatch = new StorageWatch(context, janitor::hasSpaceAsPrimary, Wal::isSyncing);
@@ -123,7 +126,7 @@ public final class Engine implements Closeable {
     public static Engine take(EngineOptions options, CommandExecutor executor, StepObserver steps) throws IOException {
         DataDirectory data = DataDirectory.open(options);
         EngineContext context = new EngineContext(options.clock(), steps);
-        context.limits(options.limits());
+        context.configure(old -> old.withLimits(options.limits()));
         AppliedState nothing = AppliedState.empty(WalIdentity.of(NO_ID), options.databases(), options.slots(), 0, -1);
         context.keyspace(new Keyspace(new MemoryRowStore(), null, nothing));
         return new Engine(data, options, context, executor);
@@ -138,9 +141,9 @@ public final class Engine implements Closeable {
     public void recover(SnapshotSource seed) throws IOException {
         String examined = startupCheck.await();
         EngineContext detached = new EngineContext(context.clock(), context.steps());
-        detached.limits(options.limits());
-        detached.fixedDiskThreads(context.fixedDiskThreads());
-        CommandBatch replaying = new CommandBatch(detached, true);
+        detached.configure(old -> old.withLimits(options.limits()));
+        detached.configure(old -> old.withFixedDiskThreads(context.settings().fixedDiskThreads()));
+        CommittableBatch replaying = new CommittableBatch(detached, true);
         DirectoryOpener opening = new DirectoryOpener(data, options, examined, detached, replaying, executor, seed);
         DataDirectory.@Nullable Current current = data.current();
         data.requireComplete();
@@ -171,6 +174,11 @@ public final class Engine implements Closeable {
     /** Returns the measure of whether the storage keeps up with the writes. */
     public StorageWatch storageWatch() {
         return storageWatch;
+    }
+
+    /** Returns the settings and statistics of eviction. */
+    public Eviction eviction() {
+        return eviction;
     }
 
     /** Returns the evictor, which enforces the memory limit of the memory engine. */
@@ -322,8 +330,8 @@ public final class Engine implements Closeable {
      *     while flushes are excluded, so it must not wait for the keyspace lock.
      */
     public Checkpoint checkpoint(Consumer<Runnable> guard) throws IOException {
-        Evictor.Order order = evictor.settings().order();
-        boolean usesAccesses = order == Evictor.Order.LAST_USED || order == Evictor.Order.LEAST_USED;
+        Eviction.Order order = eviction.settings().order();
+        boolean usesAccesses = order == Eviction.Order.LAST_USED || order == Eviction.Order.LEAST_USED;
         return active.checkpoint(guard, usesAccesses ? AccessSource.of(context) : AccessSource.NONE);
     }
 
@@ -337,7 +345,7 @@ public final class Engine implements Closeable {
 
     /** Starts receiving a keyspace that corresponds to {@code offset} in the replication history {@code id}. */
     public Staging stage(String id, long offset) throws IOException {
-        return replacer.stage(id, offset).keepingAccesses(context.usageForm());
+        return replacer.stage(id, offset).keepingAccesses(context.settings().usageForm());
     }
 
     /**
@@ -348,7 +356,8 @@ public final class Engine implements Closeable {
         ResumeNote note = data.unfinished();
         return note == null || note.kind() != ResumeNote.Kind.RESYNC
                 ? null
-                : Staging.resume(data, options, context.limits(), note).keepingAccesses(context.usageForm());
+                : Staging.resume(data, options, context.settings().limits(), note)
+                        .keepingAccesses(context.settings().usageForm());
     }
 
     /**

@@ -8,7 +8,7 @@ import io.cairn.engine.directory.Image;
 import io.cairn.engine.directory.InitialData;
 import io.cairn.engine.directory.LostWrites;
 import io.cairn.engine.directory.Staging;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
@@ -65,7 +65,7 @@ final class KeyspaceReplacer {
     }
 
     Staging stage(String id, long offset) throws IOException {
-        Staging staging = Staging.create(data, options, context.limits());
+        Staging staging = Staging.create(data, options, context.settings().limits());
         try {
             staging.beginKeys(id, offset);
             return staging;
@@ -145,8 +145,10 @@ final class KeyspaceReplacer {
             context.staged();
             EngineContext detached = new EngineContext(context.clock());
             detached.keyspace(next.keyspace());
-            detached.limits(context.limits());
-            detached.fixedDiskThreads(context.fixedDiskThreads());
+            detached.configure(
+                    settings -> settings.withLimits(context.settings().limits()));
+            detached.configure(
+                    settings -> settings.withFixedDiskThreads(context.settings().fixedDiskThreads()));
             preparation.of(next, detached);
             Wal log = next.keyspace().wal();
             Wal before = active.wal();
@@ -300,7 +302,7 @@ final class KeyspaceReplacer {
         try (Staging staging = stage(own, offset)) {
             load.into(staging.sink());
             install(loaded(staging), () -> true, (next, detached) -> {
-                load.run(new CommandBatch(detached, true), new Collector(detached)::runToEnd);
+                load.run(new CommittableBatch(detached, true), new Collector(detached)::runToEnd);
                 if (next.keyspace().state().offset() != offset) {
                     next.keyspace().setPosition(offset, -1);
                     next.keepRows(options.databases());

@@ -4,7 +4,7 @@ import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.LostWrites;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.SlotImports;
@@ -36,7 +36,7 @@ final class ReplicationHistory {
     private final EngineOptions options;
     private final EngineContext context;
     private final ActiveGeneration active;
-    private final CommandBatch control;
+    private final CommittableBatch control;
     private final CommandExecutor executor;
     private final Applier applier;
 
@@ -44,7 +44,7 @@ final class ReplicationHistory {
             DataDirectory data,
             EngineOptions options,
             ActiveGeneration active,
-            CommandBatch control,
+            CommittableBatch control,
             CommandExecutor executor,
             Applier applier) {
         this.data = data;

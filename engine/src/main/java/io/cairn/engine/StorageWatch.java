@@ -2,6 +2,7 @@ package io.cairn.engine;
 
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
@@ -79,9 +80,10 @@ public final class StorageWatch {
         Keyspace keyspace = context.keyspace();
         boolean refuses = context.writeError() != null && !keyspace.isFrozen(); // a repair makes progress
         RowStore store = keyspace.store();
+        long flushSteps = store instanceof DiskStore disk ? disk.flushSteps() : 0;
         long longest = Math.max(
                 admissions.stalledMillis(refuses, 0, now),
-                flushes.stalledMillis(store.isBehind(), context.changeCount() + store.flushSteps(), now));
+                flushes.stalledMillis(store.isBehind(), context.changeCount() + flushSteps, now));
         longest = Math.max(longest, appends.stalledMillis(keyspace.hasPendingAppend(), keyspace.end(), now));
         Wal wal = keyspace.wal();
         if (wal == null) {

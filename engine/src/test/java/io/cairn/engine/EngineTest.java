@@ -15,7 +15,7 @@ import io.cairn.engine.directory.Staging;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Limits;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.recovery.SnapshotSource;
@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EngineTest {
     private final AtomicLong clock = new AtomicLong(1_000_000);
     private final SimpleCommands commands = new SimpleCommands();
-    private final IdentityHashMap<Engine, CommandBatch> batches = new IdentityHashMap<>();
+    private final IdentityHashMap<Engine, CommittableBatch> batches = new IdentityHashMap<>();
 
     @TempDir
     private Path directory;
@@ -74,18 +74,18 @@ class EngineTest {
         return Engine.open(options(memory), commands, SnapshotSource.NONE);
     }
 
-    private CommandBatch batch(Engine engine) {
-        return batches.computeIfAbsent(engine, each -> new CommandBatch(each.context(), true));
+    private CommittableBatch batch(Engine engine) {
+        return batches.computeIfAbsent(engine, each -> new CommittableBatch(each.context(), true));
     }
 
     private void run(Engine engine, int db, String... words) {
-        CommandBatch batch = batch(engine);
+        CommittableBatch batch = batch(engine);
         commands.run(batch, clock.get(), db, words);
         batch.commit();
     }
 
     private String value(Engine engine, int db, String key) {
-        CommandBatch batch = batch(engine);
+        CommittableBatch batch = batch(engine);
         batch.begin(clock.get());
         byte[] row = batch.read(db, key.getBytes(US_ASCII));
         String value = row == null ? "(none)" : new String(Strings.value(batch, row), US_ASCII);
@@ -385,9 +385,9 @@ class EngineTest {
         try (Engine engine = open(true)) {
             run(engine, 0, "SET", "one", "v", "PXAT", "1000100");
             run(engine, 0, "SET", "other", "v", "PXAT", "1000100");
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             batch.begin(1_000_101);
-            CommandBatch.Mark mark = batch.mark();
+            CommittableBatch.Mark mark = batch.mark();
             batch.beginUnit(true);
             assertTrue(batch.tryLock(0, "one".getBytes(US_ASCII)));
             assertNull(batch.write(0, "one".getBytes(US_ASCII)));
@@ -415,7 +415,7 @@ class EngineTest {
         byte[] key = "big".getBytes(US_ASCII);
         try (Engine engine = open(memory)) {
             run(engine, 0, "SET", "big", large);
-            CommandBatch batch = batch(engine);
+            CommittableBatch batch = batch(engine);
             batch.exclusively(clock.get(), () -> {
                 byte[] row = batch.write(0, key);
                 batch.set(0, key, null);

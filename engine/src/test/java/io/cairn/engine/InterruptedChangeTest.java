@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.engine.recovery.SnapshotSource;
@@ -168,7 +168,7 @@ class InterruptedChangeTest {
                 copy(path.resolve("data"));
             }
         })) {
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             commands.run(batch, 1_000_000, 0, "SET", "key", "value");
             batch.commit();
             engine.keepRows();

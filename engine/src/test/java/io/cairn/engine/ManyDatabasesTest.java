@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.Limits;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.StorageException;
@@ -44,7 +44,7 @@ class ManyDatabasesTest {
     }
 
     private void run(Engine engine, int db, String... words) {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         commands.run(batch, 1_000_000, db, words);
         batch.commit();
     }

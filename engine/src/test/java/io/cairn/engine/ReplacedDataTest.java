@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.maintenance.ReplacedData;
@@ -55,7 +55,7 @@ class ReplacedDataTest {
     /** Opens a replica that has two keys and has been in a quorum group. */
     private Engine member(boolean memory) throws IOException {
         Engine engine = open(data(), memory);
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         commands.run(batch, NOW, 0, "SET", "a", "1");
         commands.run(batch, NOW, 0, "SET", "b", "2");
         batch.commit();

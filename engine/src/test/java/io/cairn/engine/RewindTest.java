@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.testing.LiveDirectory;
@@ -46,13 +46,13 @@ class RewindTest {
     }
 
     private void run(Engine engine, int db, String... words) {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         commands.run(batch, 1_000_000, db, words);
         batch.commit();
     }
 
     private static void publish(Engine engine) {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         batch.begin(1_000_000);
         batch.logOutOfBand("PUBLISH".getBytes(US_ASCII), "channel".getBytes(US_ASCII), "text".getBytes(US_ASCII));
         batch.commit();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.types.string.Strings;
 import java.util.Arrays;
@@ -53,7 +54,7 @@ public final class SimpleCommands implements CommandExecutor {
     }
 
     /** Runs a command in the batch as a client's: executed and logged, not committed. */
-    public void run(CommandBatch batch, long nowMillis, int db, String... words) {
+    public void run(CommittableBatch batch, long nowMillis, int db, String... words) {
         byte[][] args = new byte[words.length][];
         for (int i = 0; i < words.length; i++) {
             args[i] = words[i].getBytes(US_ASCII);
@@ -69,7 +70,7 @@ public final class SimpleCommands implements CommandExecutor {
         }
     }
 
-    private void unit(CommandBatch batch, int db, byte[][] args) {
+    private void unit(CommittableBatch batch, int db, byte[][] args) {
         batch.beginUnit(true);
         execute(batch, db, args);
         batch.effect(db, args);

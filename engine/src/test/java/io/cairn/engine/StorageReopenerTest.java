@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.recovery.SnapshotSource;
@@ -38,7 +38,7 @@ class StorageReopenerTest {
     }
 
     private void run(Engine engine, int db, String... words) {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         commands.run(batch, NOW, db, words);
         batch.commit();
     }
@@ -46,7 +46,7 @@ class StorageReopenerTest {
     /** Keys of two databases, as "db:key" to value. */
     private static Map<String, String> contents(Engine engine) {
         Map<String, String> all = new TreeMap<>();
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         batch.begin(NOW);
         for (int db = 0; db < 2; db++) {
             for (String key : new String[] {"flushed", "logged", "unknown", "refused", "accepted"}) {

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.wal.Subscription;
 import io.cairn.wal.SyncPolicy;
@@ -40,8 +40,8 @@ class StorageWatchTest {
         engine.close();
     }
 
-    private CommandBatch beginWrite() {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+    private CommittableBatch beginWrite() {
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         commands.run(batch, clock.wallMillis(), 0, "SET", "key", "value");
         return batch;
     }
@@ -89,7 +89,7 @@ class StorageWatchTest {
 
     @Test
     void ignoresWritersThatWaitForSomethingElse() {
-        CommandBatch script = beginWrite();
+        CommittableBatch script = beginWrite();
         assertEquals(0, faultAfter(MINUTE), "a batch that runs for long");
         script.commit();
         engine.context().exclusively(() -> assertEquals(0, faultAfter(MINUTE), "an exclusive batch"));

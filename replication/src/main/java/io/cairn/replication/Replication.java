@@ -163,7 +163,7 @@ public final class Replication {
 
     /** Whether a data file of this node is known to be corrupt. */
     public boolean isCorrupt() {
-        return !engine.keyspace().store().corruption().files().isEmpty();
+        return !engine.keyspace().corruption().files().isEmpty();
     }
 
     /** The estimated time for which a promotion of this replica would wait for its WAL to be applied. */

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.types.Libraries;
 import io.cairn.replication.quorum.VoterState;
@@ -88,7 +88,7 @@ class EngineNodeTest {
         restart("first");
         assertTrue(node.isUnwritten());
         for (String[] command : List.of(new String[] {"SET", "key", "value"}, new String[] {"DEL", "key"})) {
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             new SimpleCommands().run(batch, 0, 0, command);
             batch.commit();
         }

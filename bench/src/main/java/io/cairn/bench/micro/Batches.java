@@ -2,7 +2,7 @@ package io.cairn.bench.micro;
 
 import io.cairn.bench.process.Scratch;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.wal.FsDirectory;
@@ -52,7 +52,7 @@ public class Batches {
     private final byte[] value = Sample.bytes(Sample.VALUE_BYTES);
     private Scratch scratch;
     private Wal wal;
-    private CommandBatch batch;
+    private CommittableBatch batch;
 
     /** Opens an empty keyspace with a WAL. */
     @Setup

@@ -4,7 +4,7 @@ import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.bench.process.Scratch;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.types.hash.HashEdit;
 import io.cairn.engine.types.hash.Hashes;
 import io.cairn.engine.types.list.Lists;
@@ -64,7 +64,7 @@ public class Families {
     private final byte[] zset = ascii("zset");
     private byte[][] names = new byte[0][];
     private Scratch scratch;
-    private CommandBatch batch;
+    private CommittableBatch batch;
 
     /** The operation that a batch repeats. */
     private interface Step {

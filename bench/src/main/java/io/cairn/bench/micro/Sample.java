@@ -1,7 +1,7 @@
 package io.cairn.bench.micro;
 
 import io.cairn.bench.process.Scratch;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
@@ -25,13 +25,13 @@ final class Sample {
     private Sample() {}
 
     /** Opens an empty keyspace with the named storage engine, and returns a batch for it. */
-    static CommandBatch openKeyspace(String engine, Scratch scratch, @Nullable Wal wal) throws IOException {
+    static CommittableBatch openKeyspace(String engine, Scratch scratch, @Nullable Wal wal) throws IOException {
         RowStore store = engine.equals("memory")
                 ? new MemoryRowStore()
                 : RocksRowStore.open(scratch.directory("rows"), RocksOptions.defaults());
         EngineContext context = new EngineContext(Clock.SYSTEM);
         context.keyspace(new Keyspace(store, wal, AppliedState.empty(WalIdentity.of(ID), 1, 0, -1)));
-        return new CommandBatch(context, true);
+        return new CommittableBatch(context, true);
     }
 
     static byte[] key(int number) {

@@ -1,7 +1,7 @@
 package io.cairn.bench.micro;
 
 import io.cairn.bench.process.Scratch;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.geo.GeoCommands;
@@ -62,7 +62,7 @@ public class WholeCommands {
 
     private final String value = "x".repeat(Sample.VALUE_BYTES);
     private Scratch scratch;
-    private CommandBatch batch;
+    private CommittableBatch batch;
     private ReplayExecutor executor;
     private long nextId = 1;
 

@@ -28,7 +28,7 @@ public interface AccessSource {
         long beganMillis = context.clock().wallMillis(); // the keys that are sent last must not appear older
         return (namespace, key) -> {
             int hash = KeyHash.of(namespace, key);
-            boolean isFrequency = context.usageForm().frequency();
+            boolean isFrequency = context.settings().usageForm().frequency();
             AccessTable table = context.accessTable();
             if (table != null) {
                 return new KeyAccess(

@@ -1,6 +1,6 @@
 package io.cairn.engine.directory;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
@@ -26,13 +26,14 @@ public final class ActiveGeneration {
     private final DataDirectory data;
     private final EngineOptions options;
     private final EngineContext context;
-    private final CommandBatch control;
+    private final CommittableBatch control;
     private final AtomicLong checkpoints = new AtomicLong();
     private volatile @Nullable Generation generation;
     private volatile boolean replica;
 
     /** Creates the holder, which runs exclusive work in the batch {@code control}. */
-    public ActiveGeneration(DataDirectory data, EngineOptions options, EngineContext context, CommandBatch control) {
+    public ActiveGeneration(
+            DataDirectory data, EngineOptions options, EngineContext context, CommittableBatch control) {
         this.data = data;
         this.options = options;
         this.context = context;

@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
@@ -185,7 +186,8 @@ public final class Generation implements Closeable {
             return new Generation(name, keyspace, null, image, null);
         }
         keyspace.divergence(new Divergence(data.generation(name).resolve(Divergence.FILE)));
-        RollbackPoints points = keyspace.store().durable() ? new RollbackPoints(data.rollbackPoints(name)) : null;
+        RollbackPoints points =
+                keyspace.store() instanceof DiskStore ? new RollbackPoints(data.rollbackPoints(name)) : null;
         if (points != null) {
             points.dropBefore(wal.start()); // the WAL that follows them may have been deleted
         }
@@ -536,7 +538,7 @@ public final class Generation implements Closeable {
         Wal wal = Objects.requireNonNull(keyspace.wal(), "WAL is required");
         long end = wal.end();
         Generation made = another(data, options, end, wal.streamDbAt(end), wal.identity(), name -> {
-            keyspace.store().linkPersisted(data.store(name));
+            keyspace.diskStore().linkPersisted(data.store(name));
             return true;
         });
         return Objects.requireNonNull(made, "persisted rows are required");

@@ -1,7 +1,7 @@
 package io.cairn.engine.directory;
 
 import io.cairn.engine.entry.EntrySink;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import java.io.IOException;
 
 /**
@@ -20,5 +20,5 @@ public interface InitialData {
      *
      * @param collect frees the rows that the commands have deleted; call it periodically
      */
-    default void run(CommandBatch batch, Runnable collect) throws IOException {}
+    default void run(CommittableBatch batch, Runnable collect) throws IOException {}
 }

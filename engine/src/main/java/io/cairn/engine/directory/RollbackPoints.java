@@ -145,7 +145,7 @@ final class RollbackPoints implements Closeable {
         Files.createDirectories(directory);
         LocalFiles.deleteRecursively(unfinished);
         madeMillis = 0;
-        keyspace.store().link(unfinished);
+        keyspace.diskStore().link(unfinished);
         long position = keyspace.durableOffset(); // linking has flushed the rows
         if (!positions.contains(position)) {
             Files.move(unfinished, path(position));

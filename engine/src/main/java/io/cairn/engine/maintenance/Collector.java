@@ -8,6 +8,7 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.ReadOptions;
@@ -185,8 +186,7 @@ public final class Collector {
     }
 
     private void reclaimCollected() {
-        RowStore store = collected;
-        if (store != null && store == context.keyspace().store()) {
+        if (collected instanceof DiskStore store && store == context.keyspace().store()) {
             byte[] from = SystemRows.versionStart(first);
             byte[] to = SystemRows.versionStart(end);
             store.reclaim(Family.ROWS, from, to, collectedBytes);
@@ -329,7 +329,9 @@ public final class Collector {
         }
         keyspace.store().drop(List.of(new RowRange(Family.META, from, to)));
         keyspace.maintain(batch -> batch.delete(Family.SYSTEM, mark));
-        keyspace.store().reclaim(Family.META, from, to, 0);
+        if (keyspace.store() instanceof DiskStore disk) {
+            disk.reclaim(Family.META, from, to, 0);
+        }
     }
 
     private static void collectKeys(SkippingCursor cursor, byte[] mark, RowBatch batch) {

@@ -10,6 +10,7 @@ import io.cairn.engine.keyspace.state.LiveSize;
 import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CompressionRatios;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.MetaKey;
@@ -135,7 +136,7 @@ final class DiskAccounting {
                 limit.open(bytes, isHintOutdated, context.keyspace().state().allKeys() > 0);
             }
         }
-        table.form(context.usageForm(), clock.wallMillis());
+        table.form(context.settings().usageForm(), clock.wallMillis());
         context.accessTable(table);
     }
 
@@ -151,7 +152,7 @@ final class DiskAccounting {
         } catch (IOException e) {
             LOG.warn("ignoring the saved access statistics of keys file={} reason=\"{}\"", hint, e.toString());
         }
-        return new AccessTable(tableBytes(SHRINKS_TO), context.usageForm(), clock.wallMillis());
+        return new AccessTable(tableBytes(SHRINKS_TO), context.settings().usageForm(), clock.wallMillis());
     }
 
     /** See {@link DiskEvictor#prepareAccesses}. */
@@ -161,13 +162,13 @@ final class DiskAccounting {
         }
         int bytes = tableBytes(SHRINKS_TO, keys);
         pool.lease(bytes).close(); // makes the row cache yield
-        AccessTable table = received.toTable(bytes, context.usageForm(), clock.wallMillis());
+        AccessTable table = received.toTable(bytes, context.settings().usageForm(), clock.wallMillis());
         return table == null ? () -> {} : () -> replaceTable(table);
     }
 
     private synchronized void replaceTable(AccessTable table) {
         if (context.accessTable() != null) {
-            table.form(context.usageForm(), clock.wallMillis());
+            table.form(context.settings().usageForm(), clock.wallMillis());
             lease.close();
             lease = pool.count(table::bytes);
             context.accessTable(table);
@@ -230,7 +231,7 @@ final class DiskAccounting {
         // Rows move from memtables to files, so this order of reading misses none.
         long liveBytes = size.uncompressedBytes();
         long memtableBytes = keyspace.store().stats().getOrDefault("memtable_bytes", 0L);
-        CompressionRatios ratios = keyspace.store().compressionRatios();
+        CompressionRatios ratios = ratios(keyspace.store());
         nextListingMillis = nowMillis + LISTING_MILLIS_PER_FILE * (100 + ratios.files());
         long storedBytes = memtableBytes + ratios.rawBytes();
         if (Math.min(liveBytes, size.uncompressedBytes()) <= storedBytes * TOLERANCE) {
@@ -246,11 +247,15 @@ final class DiskAccounting {
         return false;
     }
 
+    private static CompressionRatios ratios(RowStore store) {
+        return store instanceof DiskStore disk ? disk.compressionRatios() : CompressionRatios.NONE;
+    }
+
     /** Gives a keyspace its size, and returns whether that has succeeded. */
     private boolean count(Keyspace keyspace) throws IOException {
         RowStore store = keyspace.store();
-        long allBytes = store.stats().getOrDefault("memtable_bytes", 0L)
-                + store.compressionRatios().rawBytes();
+        long allBytes =
+                store.stats().getOrDefault("memtable_bytes", 0L) + ratios(store).rawBytes();
         LiveSize size = new LiveSize(allBytes, alarm);
         synchronized (this) {
             keyspace.liveSize(maxBytes > 0 ? size : null);
@@ -258,7 +263,8 @@ final class DiskAccounting {
         long beganMillis = clock.monotonicMillis();
         try {
             // An outdated hint can then cause no more eviction than the writes during the count need.
-            size.assume(Math.min(Math.min(lastBytes, maxBytes), store.fileBytes()));
+            long fileBytes = store instanceof DiskStore disk ? disk.fileBytes() : 0;
+            size.assume(Math.min(Math.min(lastBytes, maxBytes), fileBytes));
             if (!scan(keyspace, size, size::counted) || (size.needsScan() && !enlargeSample(keyspace, size))) {
                 return false;
             }

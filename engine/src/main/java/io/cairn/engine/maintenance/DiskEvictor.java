@@ -3,7 +3,7 @@ package io.cairn.engine.maintenance;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.ReceivedAccesses;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.state.AccessTable;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Enforces {@code maxdisk}: a primary evicts the keys that the {@link Sweep} selects while the {@link LiveSize} exceeds
- * the {@link EffectiveLimit}. The policy and the deletion of a key are those of the {@link Evictor}.
+ * the {@link EffectiveLimit}. The policy and the deletion of a key are those of {@link Eviction}.
  *
  * <p>Eviction reads from disk, so it has its own thread, and writers do not help. They are throttled instead: from 2 %
  * above the limit, they may add only half of what eviction frees.
@@ -61,7 +61,7 @@ public final class DiskEvictor {
     private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final EngineContext context;
-    private final Evictor evictor;
+    private final Eviction eviction;
     private final DroppedRows dropped;
     private final EffectiveLimit effective;
     private final DiskAccounting accounting;
@@ -79,7 +79,7 @@ public final class DiskEvictor {
     // ---- confined to the eviction thread
     private final SortedPrefetch prefetch;
     private final Deque<Sweep.Victim> victims = new ArrayDeque<>();
-    private @Nullable CommandBatch batch;
+    private @Nullable CommittableBatch batch;
     private @Nullable Sweep sweep;
     private boolean isEvicting;
     private long roundLimit; // the limit with which the current round began
@@ -88,9 +88,9 @@ public final class DiskEvictor {
     private long lostKeysChangedMillis;
     private long lastFreedBytes; // since the last victims were selected
 
-    DiskEvictor(EngineContext context, Evictor evictor, DroppedRows dropped, DataDirectory data, MemoryPool pool) {
+    DiskEvictor(EngineContext context, Eviction eviction, DroppedRows dropped, DataDirectory data, MemoryPool pool) {
         this.context = context;
-        this.evictor = evictor;
+        this.eviction = eviction;
         this.dropped = dropped;
         this.prefetch = new SortedPrefetch(new RowPrefetcher(context));
         this.evicting = new Task("eviction", this::delayMillis, context, this::runOnce);
@@ -189,7 +189,7 @@ public final class DiskEvictor {
     }
 
     private boolean refusesAtLimit() {
-        return context.primary() && (context.importMode() || isNothingEvictable(evictor.settings()));
+        return context.primary() && (context.settings().importMode() || isNothingEvictable(eviction.settings()));
     }
 
     private boolean isDeletingSlots() {
@@ -198,10 +198,10 @@ public final class DiskEvictor {
     }
 
     /** Counting visits every database, so it only confirms what the eviction thread has seen. */
-    private boolean isNothingEvictable(Evictor.Settings settings) {
-        return settings.order() == Evictor.Order.NONE
+    private boolean isNothingEvictable(Eviction.Settings settings) {
+        return settings.order() == Eviction.Order.NONE
                 || isRestUnreadable
-                || (isNothingLeft && evictor.eligibleKeys(settings) == 0);
+                || (isNothingLeft && eviction.eligibleKeys(settings) == 0);
     }
 
     /** Does a bounded amount of work and returns whether there is more. */
@@ -226,7 +226,7 @@ public final class DiskEvictor {
         }
         long limit = effective.bytes();
         roundLimit = limit;
-        evictor.exceeded(size != null && limit > 0 && size.bytes() > effectiveMaxBytes());
+        eviction.exceeded(size != null && limit > 0 && size.bytes() > effectiveMaxBytes());
         if (size == null || table == null || limit == 0) {
             return false;
         }
@@ -237,8 +237,8 @@ public final class DiskEvictor {
         }
         boolean throttles = false;
         try {
-            Evictor.Settings settings = evictor.settings();
-            long eligibleKeys = evictor.eligibleKeys(settings);
+            Eviction.Settings settings = eviction.settings();
+            long eligibleKeys = eviction.eligibleKeys(settings);
             isNothingLeft = eligibleKeys == 0;
             size.refuseAbove(refusesAtLimit() ? limit : Long.MAX_VALUE);
             long slack = limit / SLACK_SHARE;
@@ -249,7 +249,7 @@ public final class DiskEvictor {
                 size.pace(atLimit, atLimit + (refusesAtLimit() ? 0 : slack));
                 return false;
             }
-            if (settings.order() == Evictor.Order.NONE || !context.expiresAndEvicts() || keyspace.failure() != null) {
+            if (settings.order() == Eviction.Order.NONE || !context.expiresAndEvicts() || keyspace.failure() != null) {
                 isEvicting = false;
                 return false;
             }
@@ -259,12 +259,12 @@ public final class DiskEvictor {
             long maxGrowth = Math.min(size.maxGrowth(), growth);
             if (isEvicting) {
                 maxGrowth += step(keyspace, size, table, sweep(settings), excess, eligibleKeys);
-            } else if (settings.order() == Evictor.Order.SOONEST_EXPIRY) {
+            } else if (settings.order() == Eviction.Order.SOONEST_EXPIRY) {
                 victims.clear(); // new keys may expire sooner
             }
             isRestUnreadable = isEvicting
                     && sweep(settings).isFruitless()
-                    && !keyspace.store().corruption().files().isEmpty();
+                    && !keyspace.corruption().files().isEmpty();
             throttles = excess <= 0 || (eligibleKeys > 0 && !isRestUnreadable);
             long room = room(size, limit);
             size.pace(size.growth() + room, room + slack >= 0 ? size.growth() + room + slack : maxGrowth);
@@ -301,7 +301,7 @@ public final class DiskEvictor {
         isDeletionStalled = nowMillis - lostKeysChangedMillis > DELETION_STALLED_MILLIS;
     }
 
-    private Sweep sweep(Evictor.Settings settings) {
+    private Sweep sweep(Eviction.Settings settings) {
         Sweep current = sweep;
         if (current == null || !current.settings().equals(settings)) {
             current = new Sweep(settings);
@@ -318,7 +318,7 @@ public final class DiskEvictor {
             return 0;
         }
         if (victims.isEmpty()) {
-            if (hand.settings().order() == Evictor.Order.SOONEST_EXPIRY && lastFreedBytes > 0) {
+            if (hand.settings().order() == Eviction.Order.SOONEST_EXPIRY && lastFreedBytes > 0) {
                 hand.rewind();
             }
             lastFreedBytes = 0;
@@ -353,8 +353,8 @@ public final class DiskEvictor {
      * the batch, because it may be larger than the excess. The other victims count uncompressed against the excess, because
      * they may compress less than the average.
      */
-    private long evict(Keyspace keyspace, LiveSize size, AccessTable table, Evictor.Settings settings, long excess) {
-        CommandBatch deleting = batch == null ? new CommandBatch(context, true) : batch;
+    private long evict(Keyspace keyspace, LiveSize size, AccessTable table, Eviction.Settings settings, long excess) {
+        CommittableBatch deleting = batch == null ? new CommittableBatch(context, true) : batch;
         batch = deleting;
         RowSizes freed = new RowSizes();
         int keys = 0;
@@ -366,7 +366,7 @@ public final class DiskEvictor {
                     && context.expiresAndEvicts()
                     && effective.bytes() == roundLimit
                     && !isDeletingSlots()
-                    && evictor.settings().equals(settings);
+                    && eviction.settings().equals(settings);
             for (int i = 0; continues && i < KEYS_PER_BATCH && !victims.isEmpty(); i++) {
                 Sweep.Victim victim = victims.remove();
                 byte[] row = table.level(victim.hash()) > victim.level() ? null : delete(deleting, victim, settings);
@@ -382,14 +382,14 @@ public final class DiskEvictor {
         } finally {
             deleting.abandon();
         }
-        evictor.evicted(keys);
+        eviction.evicted(keys);
         return size.bytesOf(freed);
     }
 
-    private byte @Nullable [] delete(CommandBatch deleting, Sweep.Victim victim, Evictor.Settings settings) {
+    private byte @Nullable [] delete(CommittableBatch deleting, Sweep.Victim victim, Eviction.Settings settings) {
         int db = context.keyspace().state().database(victim.namespace(), victim.key());
         try {
-            return db < 0 ? null : evictor.delete(deleting, db, victim.key(), settings);
+            return db < 0 ? null : eviction.delete(deleting, db, victim.key(), settings);
         } catch (CorruptStoreException e) {
             return null; // the store has recorded the corruption, and other keys can be evicted
         }

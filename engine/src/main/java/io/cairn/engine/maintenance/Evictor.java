@@ -1,30 +1,26 @@
 package io.cairn.engine.maintenance;
 
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
-import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.SystemRows;
+import io.cairn.engine.maintenance.Eviction.Order;
+import io.cairn.engine.maintenance.Eviction.Settings;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyUsage;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.wal.time.Stopwatch;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the memory limit of the memory engine: a primary evicts keys and logs each deletion. The
- * {@link DiskEvictor} uses the same settings, deletion and statistics.
+ * Enforces the memory limit of the memory engine: a primary evicts keys and logs each deletion.
  *
  * <p>Eviction runs in write batches, and in the janitor when there are no writes or they do not free enough. Each call
  * does a bounded amount of work and evicts only keys whose lock stripes are free. A replica never evicts on its own.
@@ -33,30 +29,10 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class Evictor {
-    /** The order in which keys are evicted. */
-    public enum Order {
-        NONE,
-        LAST_USED,
-        LEAST_USED,
-        RANDOM,
-        SOONEST_EXPIRY
-    }
-
-    /**
-     * The eviction settings.
-     *
-     * @param maxBytes the memory limit, or 0 for none
-     * @param onlyExpiring whether only keys with a TTL are evicted
-     * @param unlink whether deletions are logged as UNLINK rather than DEL
-     */
-    public record Settings(long maxBytes, Order order, boolean onlyExpiring, int samples, boolean unlink) {}
-
     private record Candidate(int db, byte[] key) {}
 
     private record PendingFree(long version, long bytes) {}
 
-    private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] UNLINK = "UNLINK".getBytes(StandardCharsets.US_ASCII);
     private static final int KEYS_MAX = 256;
     private static final int MISSES_MAX = 64;
 
@@ -70,92 +46,50 @@ public final class Evictor {
     private static final int KEY_BYTES = 112;
 
     private final EngineContext context;
-    private final LongAdder evicted = new LongAdder();
+    private final Eviction eviction;
     private final List<PendingFree> pending = new ArrayList<>(); // guarded by itself
     private volatile long pendingBytes;
-    private volatile Settings settings = new Settings(0, Order.NONE, false, 5, false);
-    private volatile boolean failing;
-    private final AtomicLong currentExceededMillis = new AtomicLong();
-    private final AtomicLong totalExceededMillis = new AtomicLong();
-    private long lastExceededAtMillis = -1; // confined to the thread that evicts in the background
+    private volatile @Nullable Settings exhausted; // the settings under which the last round found no eligible key
 
-    public Evictor(EngineContext context) {
+    public Evictor(EngineContext context, Eviction eviction) {
         this.context = context;
-    }
-
-    /** Replaces the settings. */
-    public void settings(Settings next) {
-        failing = false;
-        settings = next;
-    }
-
-    /** Returns the current settings. */
-    public Settings settings() {
-        return settings;
-    }
-
-    /** Returns the number of evicted keys. */
-    public long evicted() {
-        return evicted.sum();
+        this.eviction = eviction;
     }
 
     /** Returns whether memory use exceeds the limit. */
     public boolean isExceeded() {
-        return settings.maxBytes() > 0 && excessBytes() > 0;
-    }
-
-    /** For how long the limit has been exceeded without interruption, as of the last {@link #runOnce}. */
-    public long currentExceededMillis() {
-        return currentExceededMillis.get();
-    }
-
-    /** For how long the limit was exceeded since the start, as of the last {@link #runOnce}. */
-    public long totalExceededMillis() {
-        return totalExceededMillis.get();
+        return eviction.settings().maxBytes() > 0 && excessBytes() > 0;
     }
 
     /**
      * Returns whether commands that need memory are refused, because the limit is exceeded and nothing can be evicted.
      */
+    @SuppressWarnings("ReferenceEquality") // setting the same values again also ends the refusal
     public boolean isRefusing() {
-        Settings now = settings;
+        Settings now = eviction.settings();
         return now.maxBytes() > 0
-                && (now.order() == Order.NONE || failing || context.importMode())
+                && (now.order() == Order.NONE
+                        || now == exhausted
+                        || context.settings().importMode())
                 && context.primary()
                 && excessBytes() > 0;
     }
 
     private long excessBytes() {
         KeyUsage usage = context.keyspace().store().usage();
-        return usage == null ? 0 : usage.bytes() - pendingBytes - settings.maxBytes();
-    }
-
-    /** Records whether the limit is exceeded now. */
-    void exceeded(boolean isExceeded) {
-        long nowMillis = context.clock().monotonicMillis();
-        long elapsed = lastExceededAtMillis < 0 ? 0 : nowMillis - lastExceededAtMillis;
-        lastExceededAtMillis = isExceeded ? nowMillis : -1;
-        if (isExceeded) {
-            currentExceededMillis.addAndGet(elapsed);
-            totalExceededMillis.addAndGet(elapsed);
-        } else {
-            currentExceededMillis.set(0);
-        }
-    }
-
-    /** Counts keys whose eviction is committed. */
-    void evicted(int keys) {
-        evicted.add(keys);
+        return usage == null
+                ? 0
+                : usage.bytes() - pendingBytes - eviction.settings().maxBytes();
     }
 
     /** Runs one round of eviction in the caller's private batch and returns whether more may be needed. */
-    boolean runOnce(CommandBatch batch) {
+    boolean runOnce(CommittableBatch batch) {
         boolean isExceeded = isExceeded();
-        exceeded(isExceeded);
+        eviction.exceeded(isExceeded);
         if (!isExceeded) {
             return false;
         }
-        long before = evicted();
+        long before = eviction.evicted();
         batch.begin();
         try {
             relieve(batch);
@@ -163,12 +97,12 @@ public final class Evictor {
         } finally {
             batch.abandon();
         }
-        return evicted() > before;
+        return eviction.evicted() > before;
     }
 
     /** Evicts a bounded number of keys. The batch must be begun and still empty, and the caller commits it. */
-    public void relieve(CommandBatch batch) {
-        Settings now = settings;
+    public void relieve(CommittableBatch batch) {
+        Settings now = eviction.settings();
         KeyUsage usage = context.keyspace().store().usage();
         if (now.order() == Order.NONE || usage == null || !context.expiresAndEvicts() || context.failure() != null) {
             return;
@@ -195,16 +129,8 @@ public final class Evictor {
                 break;
             }
         }
-        evicted.add(keys);
-        failing = keys == 0 && wanted > 0 && eligibleKeys(now) == 0;
-    }
-
-    /** Returns the number of keys that the policy may evict, even if they are locked now. */
-    long eligibleKeys(Settings now) {
-        AppliedState state = context.keyspace().state();
-        return IntStream.range(0, state.databases())
-                .mapToLong(db -> now.onlyExpiring() ? state.seenExpires(db) : state.seenKeys(db))
-                .sum();
+        eviction.evicted(keys);
+        exhausted = keys == 0 && wanted > 0 && eviction.eligibleKeys(now) == 0 ? now : null;
     }
 
     private static long eligible(AppliedState state, int db, Settings now) {
@@ -219,29 +145,10 @@ public final class Evictor {
         }
     }
 
-    /** Evicts a key unless it is locked or not eligible. Returns its meta row or the head of that, or else null. */
-    byte @Nullable [] delete(CommandBatch batch, int db, byte[] key, Settings now) {
-        if (context.keyspace().state().isArriving(key) || !batch.tryLock(db, key)) {
-            return null;
-        }
-        byte[] row = batch.writeHead(db, key); // deletes the key if it has expired
-        batch.endUnit();
-        if (row == null || now.onlyExpiring() && MetaRow.expireAtMillis(row) == MetaRow.NO_EXPIRY) {
-            return null;
-        }
-        batch.beginUnit(true);
-        batch.set(db, key, null);
-        batch.effect(db, now.unlink() ? UNLINK : DEL, key);
-        batch.events().notify(Event.EVICTED, "evicted", db, key);
-        batch.endUnit();
-        context.changedAside(db, key);
-        return row;
-    }
-
     /** Evicts a key, and returns the memory that this frees. */
-    private long free(CommandBatch batch, Candidate candidate, Settings now, KeyUsage usage) {
+    private long free(CommittableBatch batch, Candidate candidate, Settings now, KeyUsage usage) {
         byte[] key = candidate.key();
-        byte[] row = delete(batch, candidate.db(), key, now);
+        byte[] row = eviction.delete(batch, candidate.db(), key, now);
         if (row == null) {
             return 0;
         }
@@ -257,7 +164,7 @@ public final class Evictor {
 
     // ---- candidates
 
-    private List<Candidate> candidates(CommandBatch batch, Settings now, KeyUsage usage) {
+    private List<Candidate> candidates(CommittableBatch batch, Settings now, KeyUsage usage) {
         if (now.order() == Order.SOONEST_EXPIRY) {
             return expiring(batch, SystemRows.EMPTY, KEYS_MAX);
         }
@@ -309,7 +216,7 @@ public final class Evictor {
     }
 
     /** Picks a random time between the earliest and the latest expiry. Used when few keys have a TTL. */
-    private static long randomExpiryTime(CommandBatch batch) {
+    private static long randomExpiryTime(CommittableBatch batch) {
         try (RowCursor cursor = batch.rows().cursor(Family.EXPIRES, SystemRows.EMPTY, null)) {
             cursor.seekToFirst();
             if (!cursor.valid()) {
@@ -322,7 +229,7 @@ public final class Evictor {
         }
     }
 
-    private List<Candidate> expiring(CommandBatch batch, byte[] from, int max) {
+    private List<Candidate> expiring(CommittableBatch batch, byte[] from, int max) {
         List<Candidate> found = new ArrayList<>();
         AppliedState state = context.keyspace().state();
         long bytes = 0;

@@ -3,13 +3,14 @@ package io.cairn.engine.maintenance;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowStore;
@@ -86,7 +87,7 @@ final class Expirer {
             Comparator.comparingInt(ExpiredKey::namespace).thenComparing(ExpiredKey::key, Arrays::compareUnsigned);
 
     private final EngineContext context;
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
 
     private final Queue<ExpiredKey> keys = new ConcurrentLinkedQueue<>();
     private final AtomicInteger keysLeft = new AtomicInteger();
@@ -111,7 +112,7 @@ final class Expirer {
 
     Expirer(EngineContext context) {
         this.context = context;
-        this.batch = new CommandBatch(context, true);
+        this.batch = new CommittableBatch(context, true);
         this.prefetch = new SortedPrefetch(new RowPrefetcher(context));
     }
 
@@ -139,7 +140,7 @@ final class Expirer {
      * Deletes up to twice as many expired keys as the batch's previous run added keys with a TTL. The batch must be
      * begun and still empty.
      */
-    void help(CommandBatch helping) {
+    void help(CommittableBatch helping) {
         int max = 2 * helping.events().takeAddedExpires();
         if (context.expiresAndEvicts() && context.failure() == null) {
             deleteKeys(helping, max, null);
@@ -258,7 +259,7 @@ final class Expirer {
         if (keysLeft.get() == 0) {
             dueSinceMillis = found.get(0).atMillis();
         }
-        if (context.keyspace().store().durable()) {
+        if (context.keyspace().store() instanceof DiskStore) {
             found.sort(BY_NAME);
         }
         keysLeft.addAndGet(found.size());
@@ -286,7 +287,7 @@ final class Expirer {
     // ---- keys
 
     /** Deletes up to {@code max} queued keys. Outdated index entries are added to {@code stale} if it is not null. */
-    private void deleteKeys(CommandBatch deleting, int max, @Nullable List<ExpiredKey> stale) {
+    private void deleteKeys(CommittableBatch deleting, int max, @Nullable List<ExpiredKey> stale) {
         AppliedState state = context.keyspace().state();
         for (int i = 0; i < max && !deleting.needs().isFull(); i++) {
             ExpiredKey entry = keys.poll();
@@ -341,7 +342,7 @@ final class Expirer {
             if (db >= 0 && !batch.tryLock(db, entry.key())) {
                 continue;
             }
-            CommandBatch.Mark mark = batch.mark();
+            CommittableBatch.Mark mark = batch.mark();
             try {
                 deleteFields(entry, db, now, stale);
             } catch (CorruptStoreException e) {
@@ -388,7 +389,7 @@ final class Expirer {
         long count = Hashes.count(row);
         if (inRows && !resumes && count > fieldsLeft && Hashes.areAllExpired(batch, row, now)) {
             batch.set(key.db(), key.key(), null); // its rows are garbage-collected in the background
-            batch.effect(key.db(), context.expireCommand(), key.key());
+            batch.effect(key.db(), context.settings().expireCommand(), key.key());
             notifyExpired(key, count);
             return;
         }

@@ -3,11 +3,12 @@ package io.cairn.engine.maintenance;
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
-import io.cairn.engine.keyspace.state.WriteAdmission;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
+import io.cairn.engine.keyspace.state.WriteAdmission;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.KeyUsage;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.time.Clock;
@@ -55,7 +56,7 @@ public final class Janitor {
     private final FreeSpace space;
     private final Expirer expirer;
     private final TtlStatistics ttlStatistics;
-    private final CommandBatch evicting;
+    private final CommittableBatch evicting;
     private final Collector collector;
     private final DroppedRows dropped;
     private final DiskEvictor diskEvictor;
@@ -72,6 +73,7 @@ public final class Janitor {
     public Janitor(
             DataDirectory data,
             ActiveGeneration active,
+            Eviction eviction,
             Evictor evictor,
             EngineContext context,
             EngineOptions options) {
@@ -83,10 +85,10 @@ public final class Janitor {
         replaced = new ReplacedData(data, clock);
         expirer = new Expirer(context);
         ttlStatistics = new TtlStatistics(context);
-        evicting = new CommandBatch(context, true);
+        evicting = new CommittableBatch(context, true);
         dropped = new DroppedRows(context);
         collector = new Collector(context, dropped);
-        diskEvictor = new DiskEvictor(context, evictor, dropped, data, options.memoryPool());
+        diskEvictor = new DiskEvictor(context, eviction, dropped, data, options.memoryPool());
         WalRetentionTask retention = new WalRetentionTask(active, context, options, space);
         deletions = new Task("janitor", () -> IDLE_MILLIS, context, this::deleteKeys);
         others = List.of(
@@ -115,7 +117,7 @@ public final class Janitor {
      * Deletes expired keys in proportion to the keys with a TTL that the batch last added. The batch must be begun and
      * still empty, and the caller commits it.
      */
-    public void help(CommandBatch batch) {
+    public void help(CommittableBatch batch) {
         expirer.help(batch);
     }
 
@@ -241,7 +243,9 @@ public final class Janitor {
     private boolean retain(WalRetentionTask retention) throws IOException {
         replaced.expire();
         retention.runOnce();
-        context.keyspace().store().usableBytes(active.usableBytes());
+        if (context.keyspace().store() instanceof DiskStore disk) {
+            disk.usableBytes(active.usableBytes());
+        }
         return false;
     }
 
@@ -249,7 +253,7 @@ public final class Janitor {
     private boolean deleteKeys() {
         KeyUsage usage = context.keyspace().store().usage();
         if (usage != null) {
-            usage.clock().at(clock.monotonicMillis(), context.usageForm());
+            usage.clock().at(clock.monotonicMillis(), context.settings().usageForm());
         }
         boolean hasMoreToExpire = runSlice(() -> expires && expirer.runOnce());
         boolean hasMoreToEvict = usage != null && runSlice(() -> evictor.runOnce(evicting));
@@ -290,8 +294,9 @@ public final class Janitor {
 
     private boolean reclaimDeleted() {
         Keyspace keyspace = context.keyspace();
-        if (keyspace.failure() == null && space.spareBytes() >= 0) { // on a nearly full disk, Reclaimer compacts
-            keyspace.store().reclaimDeleted(clock.monotonicMillis(), space::spareBytes);
+        // On a nearly full disk, Reclaimer compacts.
+        if (keyspace.store() instanceof DiskStore disk && keyspace.failure() == null && space.spareBytes() >= 0) {
+            disk.reclaimDeleted(clock.monotonicMillis(), space::spareBytes);
         }
         return false;
     }
@@ -301,7 +306,9 @@ public final class Janitor {
         all.forEach(task -> task.thread.stop());
         diskEvictor.stop();
         dropped.close();
-        context.keyspace().store().cancelCompactions();
+        if (context.keyspace().store() instanceof DiskStore disk) {
+            disk.cancelCompactions();
+        }
         all.forEach(task -> task.thread.join());
         diskEvictor.close();
     }

@@ -1,6 +1,7 @@
 package io.cairn.engine.maintenance;
 
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.Threads;
@@ -45,7 +46,9 @@ final class Reclaimer {
     private void reclaim(Keyspace keyspace) {
         long started = Stopwatch.nanos();
         try {
-            keyspace.store().compact();
+            if (keyspace.store() instanceof DiskStore disk) {
+                disk.compact();
+            }
             LOG.info(
                     "compacted to reclaim disk space millis={}",
                     TimeUnit.NANOSECONDS.toMillis(Stopwatch.nanos() - started));

@@ -8,6 +8,7 @@ import io.cairn.engine.directory.Image;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.wal.CorruptWalException;
 import io.cairn.wal.Directory;
@@ -79,7 +80,7 @@ final class ScrubbedFiles {
 
     /** Returns the current data files in their {@link #ORDER}. */
     List<String> list() {
-        List<String> names = new ArrayList<>(store.files());
+        List<String> names = new ArrayList<>(store instanceof DiskStore disk ? disk.files() : List.of());
         if (generation.image() != null) {
             names.add(Image.FILE);
         }
@@ -101,12 +102,15 @@ final class ScrubbedFiles {
         long imageBytes = generation.image() == null
                 ? 0
                 : data.image(generation.name()).toFile().length();
-        return store.fileBytes() + imageBytes + (wal == null ? 0 : wal.end() - wal.start());
+        long storeBytes = store instanceof DiskStore disk ? disk.fileBytes() : 0;
+        return storeBytes + imageBytes + (wal == null ? 0 : wal.end() - wal.start());
     }
 
     /** Verifies the small files that describe the data files, and rewrites the corrupt ones. */
     void verifyMetadata() throws IOException {
-        store.scrubMetadata().forEach(name -> rewrote("store/" + name));
+        if (store instanceof DiskStore disk) {
+            disk.scrubMetadata().forEach(name -> rewrote("store/" + name));
+        }
         if (!active.scrubCurrent()) {
             rewrote("CURRENT");
         }
@@ -177,12 +181,15 @@ final class ScrubbedFiles {
     }
 
     private Corruption corruption(String name) {
-        return isSegment(name) || name.equals(Image.FILE) ? outsideStore : store.corruption();
+        return isSegment(name) || name.equals(Image.FILE)
+                ? outsideStore
+                : generation.keyspace().corruption();
     }
 
     /** Returns the problem of each corrupt file. */
     Map<String, String> corrupt() {
-        Map<String, String> all = new TreeMap<>(store.corruption().files());
+        Map<String, String> all =
+                new TreeMap<>(generation.keyspace().corruption().files());
         all.putAll(outsideStore.files());
         return all;
     }
@@ -226,6 +233,6 @@ final class ScrubbedFiles {
 
     /** Called after a complete scrub, which has found the name of every corrupt file. */
     void forgetUnknown() {
-        store.corruption().forget(List.of(Corruption.UNKNOWN_FILE));
+        generation.keyspace().corruption().forget(List.of(Corruption.UNKNOWN_FILE));
     }
 }

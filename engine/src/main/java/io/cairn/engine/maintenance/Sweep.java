@@ -34,18 +34,18 @@ final class Sweep {
     /** A selected key, and its level at that time. */
     record Victim(int namespace, byte[] key, int hash, int level) {}
 
-    private final Evictor.Settings settings;
+    private final Eviction.Settings settings;
     private byte[] hand = SystemRows.EMPTY;
     private boolean hasSelected; // in this revolution
     private double widening = 1; // grows if a revolution selects nothing, because the table only gives an estimate
     private int scanned;
     private int fruitlessRevolutions;
 
-    Sweep(Evictor.Settings settings) {
+    Sweep(Eviction.Settings settings) {
         this.settings = settings;
     }
 
-    Evictor.Settings settings() {
+    Eviction.Settings settings() {
         return settings;
     }
 
@@ -72,8 +72,8 @@ final class Sweep {
     /** Advances by a bounded number of keys, and returns those that it has selected. */
     List<Victim> next(Keyspace keyspace, AccessTable table, long eligibleKeys) {
         boolean byExpiry = settings.onlyExpiring();
-        boolean byLevel = settings.order() == Evictor.Order.LAST_USED || settings.order() == Evictor.Order.LEAST_USED;
-        double share = settings.order() == Evictor.Order.SOONEST_EXPIRY
+        boolean byLevel = settings.order() == Eviction.Order.LAST_USED || settings.order() == Eviction.Order.LEAST_USED;
+        double share = settings.order() == Eviction.Order.SOONEST_EXPIRY
                 ? 1
                 : widening / Math.min(MAX_SAMPLES, settings.samples());
         double threshold = byLevel ? table.quantile(share, eligibleKeys, byExpiry) : share;

@@ -1,6 +1,6 @@
 package io.cairn.engine.maintenance;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.SystemRows;
@@ -23,7 +23,7 @@ final class TtlStatistics {
     private static final int ROWS_PER_PAUSE_MILLI = 100;
 
     private final EngineContext context;
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private volatile long[] dueMillis = new long[0]; // average expiry time per database; 0 if no key has a TTL
     private volatile long[] hashes = new long[0]; // hashes with expiring fields per database
 
@@ -40,7 +40,7 @@ final class TtlStatistics {
 
     TtlStatistics(EngineContext context) {
         this.context = context;
-        this.batch = new CommandBatch(context, true);
+        this.batch = new CommittableBatch(context, true);
     }
 
     /** Returns the average TTL in milliseconds of a database's expiring keys, or 0 if there are none. */

@@ -5,6 +5,7 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.Threads;
 import io.cairn.wal.Wal;
@@ -78,7 +79,8 @@ final class WalRetentionTask {
         boolean isLongAgo = context.clock().monotonicMillis() - flushedMillis >= EARLY_MILLIS;
         boolean isWalLong =
                 keyspace.state().offset() - keyspace.durableOffset() > (isLongAgo ? Math.min(EARLY_BYTES, max) : max);
-        return isWalLong && !keyspace.store().isFlushing() || !keyspace.isIdentityDurable();
+        boolean isFlushing = keyspace.store() instanceof DiskStore disk && disk.isFlushing();
+        return (isWalLong && !isFlushing) || !keyspace.isIdentityDurable();
     }
 
     private void retain(Keyspace keyspace, Wal wal) throws IOException {

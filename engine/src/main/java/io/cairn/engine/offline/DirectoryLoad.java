@@ -6,7 +6,7 @@ import io.cairn.engine.directory.Generation;
 import io.cairn.engine.directory.InitialData;
 import io.cairn.engine.directory.ResumeNote;
 import io.cairn.engine.directory.Staging;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
@@ -87,7 +87,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
                 ? AppliedState.empty(WalIdentity.of(options.newId().get()), options.databases(), options.slots(), 0, -1)
                 : stored;
         context = new EngineContext(options.clock());
-        context.limits(options.limits());
+        context.configure(old -> old.withLimits(options.limits()));
     }
 
     /**
@@ -280,7 +280,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         state = keyspace.state();
         store = keyspace.store();
         context.keyspace(keyspace);
-        readInput(() -> load.run(new CommandBatch(context, true), new Collector(context)::runToEnd));
+        readInput(() -> load.run(new CommittableBatch(context, true), new Collector(context)::runToEnd));
         keyspace.setPosition(Math.max(1, position()), -1); // offset 0 always denotes the empty keyspace
     }
 

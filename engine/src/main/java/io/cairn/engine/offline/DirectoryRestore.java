@@ -74,7 +74,7 @@ public final class DirectoryRestore implements Closeable {
         this.what = what;
         this.staging = staging;
         this.left = left;
-        context.limits(options.limits());
+        context.configure(old -> old.withLimits(options.limits()));
         context.primary(false); // commands that failed on the original node must fail here too
     }
 

@@ -4,7 +4,7 @@ import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Generation;
 import io.cairn.engine.directory.Loader;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
@@ -45,7 +45,7 @@ public final class DirectoryOpener {
     private final EngineOptions options;
     private final @Nullable String examined;
     private final EngineContext context;
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private final CommandExecutor executor;
     private final SnapshotSource seed;
     private Applier.@Nullable Stop stop;
@@ -58,7 +58,7 @@ public final class DirectoryOpener {
             EngineOptions options,
             @Nullable String examined,
             EngineContext context,
-            CommandBatch batch,
+            CommittableBatch batch,
             CommandExecutor executor,
             SnapshotSource seed) {
         this.data = data;
@@ -206,7 +206,7 @@ public final class DirectoryOpener {
         return new Loader(
                 store,
                 AppliedState.empty(log.identity(), options.databases(), options.slots(), 0, -1),
-                context.limits());
+                context.settings().limits());
     }
 
     private SnapshotSource.@Nullable Position load(Loader loader, ExaminedWal log, boolean logHasAll)

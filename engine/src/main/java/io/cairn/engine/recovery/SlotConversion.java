@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.maintenance.Collector;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.JoinedCursor;
 import io.cairn.engine.rows.ReadOptions;
@@ -150,7 +151,9 @@ final class SlotConversion {
         }
         keyspace.store().drop(List.of(new RowRange(Family.META, from, to)));
         keyspace.maintain(batch -> batch.delete(Family.SYSTEM, mark));
-        keyspace.store().reclaim(Family.META, from, to, 0);
+        if (keyspace.store() instanceof DiskStore disk) {
+            disk.reclaim(Family.META, from, to, 0);
+        }
     }
 
     private static byte @Nullable [] mark(Keyspace keyspace) {

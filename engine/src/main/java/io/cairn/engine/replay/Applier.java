@@ -1,6 +1,6 @@
 package io.cairn.engine.replay;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
@@ -79,7 +79,7 @@ public final class Applier {
     private static final int MAX_MEMORY_FAILURES = 10;
 
     private final EngineContext context;
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private final CommandExecutor executor;
     private final CommandApplier.Control control = new Control();
     private final Object progress = new Object();
@@ -93,7 +93,7 @@ public final class Applier {
     private @Nullable String lastReason; // last disk error logged; confined to the applier thread
     private int memoryFailures; // consecutive OutOfMemoryErrors, which may be transient
 
-    public Applier(EngineContext context, CommandBatch batch, CommandExecutor executor) {
+    public Applier(EngineContext context, CommittableBatch batch, CommandExecutor executor) {
         this.context = context;
         this.batch = batch;
         this.executor = executor;

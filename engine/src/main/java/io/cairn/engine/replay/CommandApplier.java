@@ -2,7 +2,7 @@ package io.cairn.engine.replay;
 
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.batch.BatchTooLargeException;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.engine.keyspace.state.Divergence;
@@ -86,7 +86,7 @@ public final class CommandApplier {
 
     private record Queued(int db, byte[][] args) {}
 
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private final CommandExecutor executor;
     private final Control control;
     private final RowPrefetcher unitPrefetcher;
@@ -107,7 +107,7 @@ public final class CommandApplier {
     /**
      * Creates an applier for the batch's keyspace, which is at {@code position} with {@code db} selected (-1 for none).
      */
-    public CommandApplier(CommandBatch batch, CommandExecutor executor, Control control, long position, int db) {
+    public CommandApplier(CommittableBatch batch, CommandExecutor executor, Control control, long position, int db) {
         this.batch = batch;
         this.executor = executor;
         this.control = control;
@@ -286,7 +286,7 @@ public final class CommandApplier {
             return;
         }
         begin(nowMillis);
-        CommandBatch.Mark mark = batch.mark();
+        CommittableBatch.Mark mark = batch.mark();
         try {
             lock(nowMillis);
             execute(end);
@@ -328,7 +328,7 @@ public final class CommandApplier {
                 diskReads = DiskReads.ofThread().count();
             }
             Queued command = unit.get(i);
-            CommandBatch.Mark before = batch.mark();
+            CommittableBatch.Mark before = batch.mark();
             try {
                 requireDatabase(command.db());
                 if (!SlotControlRecord.isOne(command.args())) {

@@ -1,6 +1,6 @@
 package io.cairn.engine.replay;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.resp.ProtocolException;
@@ -38,7 +38,7 @@ public final class Replay implements Closeable {
     /**
      * @param batch executes the commands; must belong to the context that holds {@code keyspace}
      */
-    public Replay(Keyspace keyspace, CommandBatch batch, CommandExecutor executor, CommandApplier.Control control)
+    public Replay(Keyspace keyspace, CommittableBatch batch, CommandExecutor executor, CommandApplier.Control control)
             throws IOException {
         this.keyspace = keyspace;
         long from = keyspace.state().offset();
@@ -54,7 +54,7 @@ public final class Replay implements Closeable {
     public static void all(EngineContext detached, CommandExecutor executor) throws IOException {
         Keyspace keyspace = detached.keyspace();
         if (keyspace.lagBytes() > 0) {
-            CommandBatch batch = new CommandBatch(detached, true);
+            CommittableBatch batch = new CommittableBatch(detached, true);
             try (Replay replay = new Replay(keyspace, batch, executor, (offset, isSynced) -> {})) {
                 while (replay.applyChunk(CHUNK_BYTES)) {
                     // Each call applies one chunk.

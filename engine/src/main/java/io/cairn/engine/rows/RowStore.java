@@ -4,13 +4,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
-import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ordered store of rows, implemented on RocksDB and in memory.
+ * An ordered store of rows, implemented on RocksDB and in memory. {@link DiskStore} adds what only the former does.
  *
  * <ul>
  *   <li>{@link #write} is atomic, including across a crash: the store recovers to its state after some earlier write,
@@ -34,11 +32,6 @@ public interface RowStore extends RowView, RowSink {
         return row == null ? -1 : row.length;
     }
 
-    /** The threads that prefetch rows, or null if this store never reads from a disk. */
-    default @Nullable ReadPool readPool() {
-        return null;
-    }
-
     /** Applies the batch atomically. */
     @Override
     void write(RowBatch batch);
@@ -58,11 +51,6 @@ public interface RowStore extends RowView, RowSink {
         return false;
     }
 
-    /** A counter that grows whenever a flush advances, even if writers still have to wait. */
-    default long flushSteps() {
-        return 0;
-    }
-
     /**
      * Whether writes are stalled or about to be. Background writers wait from this point, which leaves headroom for
      * writers that check only {@link #isBehind}.
@@ -72,23 +60,11 @@ public interface RowStore extends RowView, RowSink {
     }
 
     /**
-     * Starts warming the caches in the background. Call it once, when recovery has ended and the store goes into service.
-     *
-     * @param versionOfElements maps a META row to the version whose rows are read by point lookups, or to -1
-     */
-    default void refillCaches(ToLongFunction<byte[]> versionOfElements) {}
-
-    /**
      * Deletes ranges that are never written or read again; until the next {@link #flush}, reads in them have undefined
      * results. It runs concurrently with writes and does not block them. If a later write survives a crash, so does the
-     * deletion. A range of META includes its value rows, here and in {@link #reclaim}.
+     * deletion. A range of META includes its value rows, here and in {@link DiskStore#reclaim}.
      */
     void drop(List<RowRange> ranges);
-
-    /** Returns a writer for the rows of a large new collection, or null if rows are best written with their commit. */
-    default @Nullable RowFiles newFiles() {
-        return null;
-    }
 
     /**
      * Creates an immutable view of the entire store at a point between two writes.
@@ -108,24 +84,6 @@ public interface RowStore extends RowView, RowSink {
         RowView[] view = new RowView[1];
         guard.accept(() -> view[0] = checkpoint(directory));
         return view[0];
-    }
-
-    /**
-     * Creates an independent store, from hard links, with the rows at a point between two writes. Supported only if the
-     * store is {@link #durable}.
-     *
-     * @param directory a path that does not exist yet; it is kept when this store is closed
-     */
-    default void link(Path directory) {
-        throw new IllegalStateException("the in-memory store has no files to link");
-    }
-
-    /**
-     * Like {@link #link}, but includes only the rows that would survive a crash now. It also works after a
-     * {@link #failure() failure}.
-     */
-    default void linkPersisted(Path directory) {
-        link(directory);
     }
 
     /** The failure that stops the store from accepting writes until it is reopened, or null. */
@@ -164,80 +122,6 @@ public interface RowStore extends RowView, RowSink {
     default void flushUrgently() {
         flush();
     }
-
-    /** Whether a flush is in progress, so that {@link #persisted} will soon see newer data. */
-    default boolean isFlushing() {
-        return false;
-    }
-
-    /** Registers a task for each flush. It starts once the rows are fixed, and ends before they become durable. */
-    default void beforeFlush(Runnable work) {}
-
-    /**
-     * Frees the disk space of a dropped range, if it is large enough to be worthwhile. The range must never be read
-     * again.
-     *
-     * @param minBytes a known lower bound on the size of the range
-     */
-    default void reclaim(Family family, byte[] from, byte[] to, long minBytes) {}
-
-    /**
-     * Frees the disk space of deleted rows that the compactions caused by writes do not reach, and rewrites files
-     * in a better form. One thread calls this about once per second. It may run a compaction, which takes long.
-     *
-     * @param spareBytes returns the disk space that may be used before writes are refused
-     */
-    default void reclaimDeleted(long nowMillis, LongSupplier spareBytes) {}
-
-    /** Reports the usable disk space, so that background compactions can be sized to fit. */
-    default void usableBytes(long bytes) {}
-
-    /**
-     * Runs a full compaction, which frees all space used by deleted rows. It takes as long as reading the entire store.
-     */
-    default void compact() {}
-
-    /**
-     * Cancels current and future manual compactions and lifts the rate limit of flushes, so that closing does not wait
-     * for them.
-     */
-    default void cancelCompactions() {}
-
-    /** The names of the SST and blob files that hold rows. */
-    default List<String> files() {
-        return List.of();
-    }
-
-    /** The total size of the {@link #files}. */
-    default long fileBytes() {
-        return 0;
-    }
-
-    /** The compression of the {@link #files}. It lists them, so the cost grows with the store. */
-    default CompressionRatios compressionRatios() {
-        return CompressionRatios.NONE;
-    }
-
-    /** The files in which reads, compactions or a scrub have found corruption. */
-    default Corruption corruption() {
-        return new Corruption();
-    }
-
-    /**
-     * Verifies the files that list the {@link #files}, and rewrites corrupt ones. Returns the names of those that it has
-     * rewritten, and reports the others to {@link #corruption}.
-     */
-    default List<String> scrubMetadata() {
-        return List.of();
-    }
-
-    /** The heap temporarily used by large rows that are waiting to be flushed. */
-    default long unflushedLargeRowBytes() {
-        return 0;
-    }
-
-    /** Whether rows survive a restart; false for the in-memory store. */
-    boolean durable();
 
     /**
      * Samples rows of a collection uniformly at random, if all of its row keys are cached. Otherwise it returns no rows

@@ -7,7 +7,7 @@ import io.cairn.engine.directory.ImageParity;
 import io.cairn.engine.directory.ImageView;
 import io.cairn.engine.directory.InitialData;
 import io.cairn.engine.entry.EntrySink;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.offline.DirectoryLoad;
@@ -167,7 +167,7 @@ public final class Salvage implements InitialData {
     }
 
     @Override
-    public void run(CommandBatch batch, Runnable collect) throws IOException {
+    public void run(CommittableBatch batch, Runnable collect) throws IOException {
         CommandApplier applier = new CommandApplier(batch, executor, (at, isSynced) -> {}, 0, state.streamDb());
         String stop = "";
         try {

@@ -12,7 +12,7 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Limits;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.replay.ReplicaWalWriter;
 import io.cairn.engine.rows.CorruptStoreException;
@@ -76,13 +76,13 @@ class ImageTest {
     }
 
     private void write(Engine engine, String key, String value) {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         commands.run(batch, System.currentTimeMillis(), 0, "SET", key, value);
         batch.commit();
     }
 
     private static @Nullable String read(Engine engine, String key) {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         batch.begin(System.currentTimeMillis());
         byte[] row = batch.read(0, key.getBytes(US_ASCII));
         String value = row == null ? null : new String(Strings.value(batch, row), US_ASCII);

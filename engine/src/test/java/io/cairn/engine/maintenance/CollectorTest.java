@@ -3,7 +3,7 @@ package io.cairn.engine.maintenance;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
@@ -38,7 +38,7 @@ class CollectorTest {
             context.keyspace(new Keyspace(store, null, AppliedState.empty(WalIdentity.of("1".repeat(40)), 1, 0, -1)));
             FutureTask<Boolean> collection = new FutureTask<>(new Collector(context)::runOnce);
             Thread collector = new Thread(collection, "garbage");
-            CommandBatch batch = new CommandBatch(context, true);
+            CommittableBatch batch = new CommittableBatch(context, true);
             batch.begin(1);
             long version = batch.rows().newVersion();
             byte[] row = ByteBuffer.allocate(12).putLong(version).array();

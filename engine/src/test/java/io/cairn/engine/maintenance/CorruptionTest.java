@@ -10,7 +10,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -56,13 +56,13 @@ class CorruptionTest {
     }
 
     private void run(Engine engine, String... words) {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         commands.run(batch, clock.wallMillis(), 0, words);
         batch.commit();
     }
 
     private void fillWithExpiringKeys(Engine engine) {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         for (int i = 0; i < KEYS; i++) {
             commands.run(batch, clock.wallMillis(), 0, "SET", text(100), "v", "PX", "1000");
         }
@@ -102,7 +102,7 @@ class CorruptionTest {
     }
 
     private static Set<String> corruptFiles(Engine engine) {
-        return engine.keyspace().store().corruption().files().keySet();
+        return engine.keyspace().corruption().files().keySet();
     }
 
     @ParameterizedTest
@@ -148,7 +148,7 @@ class CorruptionTest {
             assertEquals(2, engine.janitor().collected());
             assertEquals(0, engine.janitor().uncollected());
 
-            engine.keyspace().store().compact();
+            engine.keyspace().diskStore().compact();
             run(engine, "SET", "key", "v");
             engine.keyspace().store().flush();
             assertNull(engine.keyspace().failure(), "no compaction has read a corrupt file");
@@ -160,7 +160,7 @@ class CorruptionTest {
         Path table;
         try (Engine engine = open()) {
             fillWithExpiringKeys(engine);
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             batch.begin(clock.wallMillis());
             batch.rows().put(Family.ROWS, new byte[] {0}, text(600_000).getBytes(US_ASCII));
             batch.commit();

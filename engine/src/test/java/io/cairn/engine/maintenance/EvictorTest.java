@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ class EvictorTest {
     @TempDir
     private Path directory;
 
-    private static void relieve(Engine engine, CommandBatch batch) {
+    private static void relieve(Engine engine, CommittableBatch batch) {
         batch.begin(NOW);
         engine.evictor().relieve(batch);
         batch.commit();
@@ -36,12 +36,12 @@ class EvictorTest {
     void janitorEvictsWithoutClientWrites() throws IOException {
         EngineOptions options = EngineOptions.defaults(directory).inMemory(false);
         try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             for (int i = 0; i < 5000; i++) {
                 commands.run(batch, NOW, 0, "SET", "key" + i, "v".repeat(100));
                 batch.commit();
             }
-            engine.evictor().settings(new Evictor.Settings(100_000, Evictor.Order.LAST_USED, false, 5, false));
+            engine.eviction().settings(new Eviction.Settings(100_000, Eviction.Order.LAST_USED, false, 5, false));
             assertTrue(engine.evictor().isExceeded());
             for (int round = 0; round < 1000 && engine.evictor().isExceeded(); round++) {
                 engine.janitor().tick();
@@ -53,26 +53,26 @@ class EvictorTest {
 
     @ParameterizedTest
     @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
-    void refusesOnlyWhenNoKeyIsLeftNotWhenTheLastIsInUse(Evictor.Order order) throws IOException {
+    void refusesOnlyWhenNoKeyIsLeftNotWhenTheLastIsInUse(Eviction.Order order) throws IOException {
         EngineOptions options = EngineOptions.defaults(directory).inMemory(false);
         try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {
-            CommandBatch batch = new CommandBatch(engine.context(), true);
-            CommandBatch other = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
+            CommittableBatch other = new CommittableBatch(engine.context(), true);
             commands.run(batch, NOW, 0, "SET", "goes", "v", "PXAT", "9000000");
             batch.commit();
             commands.run(batch, NOW, 0, "SET", "stays", "v");
             batch.commit();
-            engine.evictor().settings(new Evictor.Settings(1, order, true, 5, false));
+            engine.eviction().settings(new Eviction.Settings(1, order, true, 5, false));
 
             other.begin(NOW);
             assertTrue(other.tryLock(0, "goes".getBytes(US_ASCII)));
             relieve(engine, batch);
-            assertEquals(0, engine.evictor().evicted());
+            assertEquals(0, engine.eviction().evicted());
             assertFalse(engine.evictor().isRefusing());
             other.commit();
 
             relieve(engine, batch);
-            assertEquals(1, engine.evictor().evicted());
+            assertEquals(1, engine.eviction().evicted());
             relieve(engine, batch);
             assertTrue(engine.evictor().isRefusing());
         }

@@ -9,7 +9,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.types.hash.HashEdit;
@@ -34,7 +34,7 @@ class ExpirerTest {
         return Engine.open(memory ? options.inMemory(false) : options, commands, SnapshotSource.NONE);
     }
 
-    private void set(CommandBatch batch, String key, long livesMillis) {
+    private void set(CommittableBatch batch, String key, long livesMillis) {
         String due = Long.toString(clock.get() + livesMillis);
         commands.run(batch, clock.get(), 0, "SET", key, "v", "PXAT", due);
     }
@@ -45,7 +45,7 @@ class ExpirerTest {
     void writersExpireKeysWhenTheJanitorFallsBehind(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
             Expirer expirer = new Expirer(engine.context());
-            CommandBatch batch = new CommandBatch(engine.context(), false);
+            CommittableBatch batch = new CommittableBatch(engine.context(), false);
             AppliedState state = engine.keyspace().state();
             int perMilli = 50;
             long most = 0;
@@ -81,7 +81,7 @@ class ExpirerTest {
     void keysDoNotWaitForTheFieldsOfALargeHash(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
             Expirer expirer = new Expirer(engine.context());
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             byte[] large = "large".getBytes(US_ASCII);
             batch.begin(clock.get());
             assertTrue(batch.tryLock(0, large));
@@ -115,7 +115,7 @@ class ExpirerTest {
     void continuesWhenWallClockIsSetBackDuringPass(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
             Expirer expirer = new Expirer(engine.context());
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             AppliedState state = engine.keyspace().state();
             int sessions = 20_000; // more than one scan of the index returns
             for (int i = 0; i < sessions; i++) {
@@ -155,7 +155,7 @@ class ExpirerTest {
     void leavesKeysThatAreInUseForLater(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
             Expirer expirer = new Expirer(engine.context());
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             set(batch, "used", 1);
             set(batch, "free", 1);
             batch.commit();

@@ -7,7 +7,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.recovery.SnapshotSource;
@@ -88,7 +88,7 @@ class JanitorTest {
     }
 
     private void run(Engine engine, String... words) {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         commands.run(batch, clock.get(), 0, words);
         batch.commit();
     }

@@ -11,7 +11,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.StorageException;
@@ -60,7 +60,7 @@ class NearlyFullDiskTest {
                 });
     }
 
-    private void run(CommandBatch batch, String... words) {
+    private void run(CommittableBatch batch, String... words) {
         commands.run(batch, clock.get(), 0, words);
         batch.commit();
     }
@@ -69,7 +69,7 @@ class NearlyFullDiskTest {
     void lowDiskSpaceTrimsWalUpToTheOldestPin() throws IOException {
         try (Engine engine = open()) {
             Wal wal = Objects.requireNonNull(engine.wal());
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             for (int i = 0; i < 40; i++) {
                 run(batch, "SET", "key" + i, "v".repeat(1000));
             }
@@ -92,7 +92,7 @@ class NearlyFullDiskTest {
     @Test
     void keysExpireAndWritesResumeAutomatically() throws IOException {
         try (Engine engine = open()) {
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             run(batch, "SET", "key", "v", "PXAT", "1000100");
             engine.janitor().minFreeBytes(MORE_THAN_ANY_DISK_HAS);
             engine.janitor().tick();
@@ -110,7 +110,7 @@ class NearlyFullDiskTest {
     @Test
     void compactsAlthoughWritesNeverPause() throws IOException {
         try (Engine engine = open()) {
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             run(batch, "SET", "key", "v");
             engine.keyspace().flush();
             FreeSpace space = new FreeSpace(engine.context(), engine.options(), () -> 0);
@@ -149,7 +149,7 @@ class NearlyFullDiskTest {
     void oldWalIsDeletedWhileTheRowStoreIsUnwritable() throws IOException {
         try (Engine engine = open()) {
             Wal wal = Objects.requireNonNull(engine.wal());
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             for (int i = 0; i < 20; i++) {
                 run(batch, "SET", "key" + i, "v".repeat(1000));
             }

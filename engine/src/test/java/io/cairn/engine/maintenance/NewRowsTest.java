@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.NewRows;
 import io.cairn.engine.keyspace.state.AppliedState;
@@ -64,7 +64,7 @@ class NewRowsTest {
         final RocksRowStore store;
         final EngineContext context = new EngineContext(Clock.SYSTEM);
         final Collector collector = new Collector(context);
-        final CommandBatch batch;
+        final CommittableBatch batch;
 
         Running(Path directory) {
             store = RocksRowStore.open(directory, RocksOptions.small());
@@ -77,7 +77,7 @@ class NewRowsTest {
                 store.flush();
             }
             context.keyspace(new Keyspace(store, null, state));
-            batch = new CommandBatch(context, true);
+            batch = new CommittableBatch(context, true);
             batch.begin(1);
         }
 
@@ -154,7 +154,7 @@ class NewRowsTest {
     @Test
     void copiesMoreThanFitsInTheHeap() {
         Running running = new Running(directory.resolve("rows"));
-        running.context.maxHeapBytes(2 << 20);
+        running.context.configure(old -> old.withMaxHeapBytes(2 << 20));
         for (int i = 0; i < KEYS; i++) {
             storeSet(running, new Random(i));
             storeSortedSet(running, new Random(i + 1));

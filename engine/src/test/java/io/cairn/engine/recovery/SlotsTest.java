@@ -20,6 +20,7 @@ import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.KeyWalk;
 import io.cairn.engine.keyspace.state.Keyspace;
@@ -83,14 +84,14 @@ class SlotsTest {
     @TempDir
     private Path copies;
 
-    private CommandBatch batch =
-            new CommandBatch(new EngineContext(Clock.SYSTEM), true); // of the engine that was opened last
+    private CommittableBatch batch =
+            new CommittableBatch(new EngineContext(Clock.SYSTEM), true); // of the engine that was opened last
 
     private Engine open(boolean memory, boolean inSlots) throws IOException {
         EngineOptions options =
                 TestOptions.small(directory, memory, WalOptions.defaults(), TestClock.stopped(1_000_000));
         Engine engine = Engine.open(inSlots ? options.inSlots() : options, COMMANDS, SnapshotSource.NONE);
-        batch = new CommandBatch(engine.context(), true);
+        batch = new CommittableBatch(engine.context(), true);
         return engine;
     }
 

@@ -17,7 +17,7 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.StorageException;
@@ -46,7 +46,7 @@ class ApplierTest {
     private static final String SET_A = command("SET", "a", "1");
 
     private final SimpleCommands commands = new SimpleCommands();
-    private final IdentityHashMap<Engine, CommandBatch> batches = new IdentityHashMap<>();
+    private final IdentityHashMap<Engine, CommittableBatch> batches = new IdentityHashMap<>();
     private long replayBytesMax = 64 << 20;
     private boolean linked = true;
     private long now = NOW;
@@ -95,12 +95,12 @@ class ApplierTest {
         return ByteBuffer.wrap(text.getBytes(US_ASCII));
     }
 
-    private CommandBatch batch(Engine engine) {
-        return batches.computeIfAbsent(engine, each -> new CommandBatch(each.context(), true));
+    private CommittableBatch batch(Engine engine) {
+        return batches.computeIfAbsent(engine, each -> new CommittableBatch(each.context(), true));
     }
 
     private String value(Engine engine, int db, String key) {
-        CommandBatch batch = batch(engine);
+        CommittableBatch batch = batch(engine);
         batch.begin(NOW);
         byte[] row = batch.read(db, key.getBytes(US_ASCII));
         String value = row == null ? "(none)" : new String(Strings.value(batch, row), US_ASCII);
@@ -109,7 +109,7 @@ class ApplierTest {
     }
 
     private void write(Engine engine, String... words) {
-        CommandBatch batch = batch(engine);
+        CommittableBatch batch = batch(engine);
         commands.run(batch, NOW, 0, words);
         batch.commit();
     }
@@ -209,7 +209,7 @@ class ApplierTest {
     }
 
     private void assertExpiries(Engine engine) {
-        CommandBatch batch = batch(engine);
+        CommittableBatch batch = batch(engine);
         batch.begin(NOW);
         for (int i = 0; i < 30; i++) {
             byte[] row = Objects.requireNonNull(batch.read(0, ("k" + i).getBytes(US_ASCII)));

@@ -10,6 +10,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
@@ -28,7 +29,7 @@ class CommandApplierTest {
     private final EngineContext context = new EngineContext(Clock.SYSTEM);
     private final Keyspace keyspace =
             new Keyspace(new MemoryRowStore(), null, AppliedState.empty(WalIdentity.of("a".repeat(40)), 4, 100, -1));
-    private final CommandBatch batch = new CommandBatch(context, true);
+    private final CommittableBatch batch = new CommittableBatch(context, true);
     private final List<Long> acknowledged = new ArrayList<>();
     private final List<String> executed = new ArrayList<>();
     private CommandApplier applier = applier();

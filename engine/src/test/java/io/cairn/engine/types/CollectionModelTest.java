@@ -1,6 +1,6 @@
 package io.cairn.engine.types;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
@@ -39,7 +39,7 @@ public abstract class CollectionModelTest<M> {
         Map<Integer, M> committed = snapshot();
         for (int step = 0; step < steps; step++) {
             Map<Integer, M> before = snapshot();
-            CommandBatch.Mark mark = bench.batch.mark();
+            CommittableBatch.Mark mark = bench.batch.mark();
             bench.batch.beginUnit(true);
             while (!tryChange(bench, random)) {
                 bench.batch.rollback(mark);

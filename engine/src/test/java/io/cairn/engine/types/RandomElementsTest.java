@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
@@ -70,7 +70,7 @@ class RandomElementsTest {
             assertNotNull(bench.batch.rows().random(Family.ROWS, from, to, MEMBERS, random));
             assertEven(bench, filled, 0, MEMBERS, random);
 
-            CommandBatch.Mark mark = bench.batch.mark();
+            CommittableBatch.Mark mark = bench.batch.mark();
             SetEdit set = Sets.edit(bench.batch, 0, KEY, bench.row(KEY));
             for (int i = 0; i < MEMBERS / 2; i++) {
                 set.take(bytes("member" + i));

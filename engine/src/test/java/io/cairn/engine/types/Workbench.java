@@ -5,7 +5,7 @@ import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Limits;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
@@ -31,7 +31,7 @@ public final class Workbench implements AutoCloseable {
     private static final int DATABASES = 16;
 
     public final RowStore store;
-    public final CommandBatch batch;
+    public final CommittableBatch batch;
     private final EngineContext context = new EngineContext(Clock.SYSTEM);
 
     public Workbench(RowStore store, Limits limits) {
@@ -52,9 +52,9 @@ public final class Workbench implements AutoCloseable {
 
     private Workbench(RowStore store, Limits limits, boolean mayWaitForDisk) {
         this.store = store;
-        context.limits(limits);
+        context.configure(old -> old.withLimits(limits));
         context.keyspace(keyspace(store));
-        batch = new CommandBatch(context, mayWaitForDisk);
+        batch = new CommittableBatch(context, mayWaitForDisk);
         batch.begin(NOW);
     }
 

@@ -184,11 +184,6 @@ public final class WouldBlockStore implements RowStore {
     }
 
     @Override
-    public boolean durable() {
-        return store.durable();
-    }
-
-    @Override
     public Map<String, Long> stats() {
         return store.stats();
     }

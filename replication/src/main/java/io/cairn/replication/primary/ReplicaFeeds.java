@@ -1,7 +1,7 @@
 package io.cairn.replication.primary;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.replay.UnconfirmedTail;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.replication.peer.Capabilities;
@@ -63,7 +63,7 @@ public final class ReplicaFeeds {
     private final Map<Resync.Reason, LongAdder> decisions = new EnumMap<>(Resync.Reason.class);
     private final Queue<byte[][]> outOfBand = new ConcurrentLinkedQueue<>();
     private final ReentrantLock logging = new ReentrantLock();
-    private final CommandBatch batch; // guarded by logging
+    private final CommittableBatch batch; // guarded by logging
     private @Nullable Wal watched; // guarded by this
     private @Nullable Subscription subscription; // guarded by this
     private volatile @Nullable Leader leader;
@@ -84,7 +84,7 @@ public final class ReplicaFeeds {
         this.clock = engine.clock();
         this.checkpoints = new SharedCheckpoints(engine, settings, snapshots);
         this.throttle = new SnapshotThrottle(settings, clock);
-        this.batch = new CommandBatch(engine.context(), true);
+        this.batch = new CommittableBatch(engine.context(), true);
         for (Resync.Reason reason : Resync.Reason.values()) {
             decisions.put(reason, new LongAdder());
         }

@@ -90,7 +90,7 @@ final class Acknowledgements {
     }
 
     private boolean isCorrupt() {
-        return !engine.keyspace().store().corruption().files().isEmpty();
+        return !engine.keyspace().corruption().files().isEmpty();
     }
 
     /**

@@ -1,7 +1,7 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.wal.time.Clock;
@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 public record LinkContext(
         Engine engine,
         CommandExecutor executor,
-        CommandBatch batch,
+        CommittableBatch batch,
         Connector connector,
         Executor snapshots,
         Supplier<ReplicationSettings> settings,

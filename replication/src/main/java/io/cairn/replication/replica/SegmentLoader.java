@@ -66,7 +66,9 @@ final class SegmentLoader {
         this.outcome = outcome;
         this.threadsMax = staging.parallelism();
         this.largeElements = new LargeElements(
-                Runtime.getRuntime().maxMemory(), context.engine().context().maxHeapBytes(), threadsMax);
+                Runtime.getRuntime().maxMemory(),
+                context.engine().context().settings().maxHeapBytes(),
+                threadsMax);
     }
 
     /** Queues the next segment. */

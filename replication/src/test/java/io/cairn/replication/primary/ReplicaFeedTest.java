@@ -9,7 +9,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.recovery.SnapshotSource;
@@ -144,7 +144,7 @@ class ReplicaFeedTest {
                 usual.newId(),
                 usual.limits());
         try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             for (int i = 0; i < 10; i++) {
                 commands.run(batch, NOW, 0, "SET", "key" + i, "v".repeat(1000));
                 batch.commit();
@@ -186,7 +186,7 @@ class ReplicaFeedTest {
     }
 
     private void write(Engine engine, int bytes) {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         commands.run(batch, NOW, 0, "SET", "key", "v".repeat(bytes));
         batch.commit();
     }
@@ -285,7 +285,7 @@ class ReplicaFeedTest {
         try (Engine engine =
                 Engine.open(EngineOptions.defaults(directory).inMemory(true), commands, SnapshotSource.NONE)) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             commands.run(batch, NOW, 0, "SET", "old", "1");
             batch.commit();
             engine.follow();

@@ -13,7 +13,7 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.wal.Pin;
@@ -63,7 +63,7 @@ class SharedCheckpointsTest {
     }
 
     private void write(int bytes) {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         commands.run(batch, clock.get(), 0, "SET", "key", "v".repeat(bytes));
         batch.commit();
     }

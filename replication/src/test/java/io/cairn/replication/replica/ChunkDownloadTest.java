@@ -15,7 +15,7 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.inspect.DirectoryCheck;
 import io.cairn.engine.keyspace.Limits;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.rocks.RocksDatabase;
@@ -140,7 +140,7 @@ class ChunkDownloadTest {
     void startWithOldData() throws IOException {
         directory = path.resolve("data");
         start(16);
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         commands.run(batch, clock.get(), 0, "SET", "old", "data");
         batch.commit();
         follow();
@@ -167,7 +167,7 @@ class ChunkDownloadTest {
         LinkContext context = new LinkContext(
                 engine,
                 commands,
-                new CommandBatch(engine.context(), true),
+                new CommittableBatch(engine.context(), true),
                 new Network(),
                 onSnapshot::add,
                 () -> ReplicationSettings.defaults(1),

@@ -11,7 +11,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.replication.EngineNode;
 import io.cairn.replication.QuorumSettings;
@@ -77,7 +77,7 @@ class ReplicaLinkTest {
                 new LinkContext(
                         engine,
                         commands,
-                        new CommandBatch(engine.context(), true),
+                        new CommittableBatch(engine.context(), true),
                         new Network(),
                         onSnapshot::add,
                         () -> settings,
@@ -137,7 +137,7 @@ class ReplicaLinkTest {
     }
 
     private void write() {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         commands.run(batch, clock.get(), 0, "SET", "own", "1");
         batch.commit();
     }
@@ -420,7 +420,7 @@ class ReplicaLinkTest {
     }
 
     private void message() {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         batch.begin(clock.get());
         batch.logOutOfBand("PUBLISH".getBytes(ISO_8859_1), "channel".getBytes(ISO_8859_1), "x".getBytes(ISO_8859_1));
         batch.commit();

@@ -7,7 +7,7 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.ack.Confirmation;
 import io.cairn.engine.keyspace.ack.Dependency;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.testing.history.RegisterHistory;
 import io.cairn.testing.history.Request;
@@ -82,7 +82,7 @@ final class SimulatedClient {
     /** Returns false if the server refuses the request. */
     private boolean execute(Request request, RegisterHistory.Call call) {
         Engine engine = node.engine();
-        CommandBatch batch = node.batch();
+        CommittableBatch batch = node.batch();
         boolean writes = request.kind() != Request.Kind.READ;
         byte[] key = request.key().getBytes(US_ASCII);
         batch.begin();

@@ -9,7 +9,7 @@ import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.Limits;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.replication.MovedDirectory;
@@ -66,7 +66,7 @@ final class SimulatedNode {
     private final SimpleCommands commands = new SimpleCommands();
     private Engine engine;
     private Replication replication;
-    private CommandBatch batch;
+    private CommittableBatch batch;
     private Path directory;
     private int lives;
     private int boots;
@@ -112,7 +112,7 @@ final class SimulatedNode {
         if (followedPort == 0) {
             engine.beginHistory();
         }
-        batch = new CommandBatch(engine.context(), true);
+        batch = new CommittableBatch(engine.context(), true);
         ReplicationSettings settings = new ReplicationSettings(
                 port,
                 null,
@@ -135,7 +135,7 @@ final class SimulatedNode {
                 new LinkContext(
                         engine,
                         commands,
-                        new CommandBatch(engine.context(), true),
+                        new CommittableBatch(engine.context(), true),
                         new Network(),
                         world::snapshot,
                         () -> settings,
@@ -279,7 +279,7 @@ final class SimulatedNode {
         return engine;
     }
 
-    CommandBatch batch() {
+    CommittableBatch batch() {
         return batch;
     }
 

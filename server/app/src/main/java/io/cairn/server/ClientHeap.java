@@ -1,6 +1,7 @@
 package io.cairn.server;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.KeyUsage;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -26,7 +27,7 @@ final class ClientHeap {
         HeapBudget all = new HeapBudget(defaultBytes, new HeapBudget.Rows() {
             @Override
             public long unflushedLargeRowBytes() {
-                return engine.keyspace().store().unflushedLargeRowBytes();
+                return engine.keyspace().store() instanceof DiskStore disk ? disk.unflushedLargeRowBytes() : 0;
             }
 
             @Override
@@ -39,7 +40,7 @@ final class ClientHeap {
             long configured = configuration.share(Directives.MAXMEMORY_CLIENTS, heap);
             long bytes = configured > 0 ? configured : defaultBytes;
             all.resize(bytes);
-            engine.context().maxHeapBytes(bytes);
+            engine.context().configure(old -> old.withMaxHeapBytes(bytes));
         });
         return all;
     }

@@ -2,7 +2,7 @@ package io.cairn.server;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.maintenance.Janitor;
 import io.cairn.engine.rows.Refusal;
@@ -169,7 +169,7 @@ final class ClientRules implements Clients, Policy {
     }
 
     @Override
-    public void freeMemory(CommandBatch batch) {
+    public void freeMemory(CommittableBatch batch) {
         if (janitor.isExpiryBehind()) {
             janitor.help(batch);
         }

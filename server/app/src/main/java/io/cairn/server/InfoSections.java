@@ -101,7 +101,7 @@ final class InfoSections {
         return ProcessInfo.memory(
                 () -> ClientHeap.datasetBytes(engine),
                 () -> parts.heapBudget().takenBytes() + parts.heapBudget().heldBytes(),
-                () -> engine.evictor().settings().maxBytes(),
+                () -> engine.eviction().settings().maxBytes(),
                 () -> configuration.text(Directives.MAXMEMORY_POLICY),
                 parts.scripts(),
                 fields -> diskLimit(fields)
@@ -148,9 +148,9 @@ final class InfoSections {
         InfoSection pubsub = new InfoSection(
                 "Pubsub",
                 false,
-                fields -> fields.total("evicted_keys", engine.evictor().evicted())
-                        .total("total_eviction_exceeded_time", engine.evictor().totalExceededMillis())
-                        .add("current_eviction_exceeded_time", engine.evictor().currentExceededMillis())
+                fields -> fields.total("evicted_keys", engine.eviction().evicted())
+                        .total("total_eviction_exceeded_time", engine.eviction().totalExceededMillis())
+                        .add("current_eviction_exceeded_time", engine.eviction().currentExceededMillis())
                         .add("pubsub_channels", parts.broker().count(Topic.Kind.CHANNEL))
                         .add("pubsub_patterns", parts.broker().count(Topic.Kind.PATTERN))
                         .add("pubsubshard_channels", parts.broker().count(Topic.Kind.SHARD)));

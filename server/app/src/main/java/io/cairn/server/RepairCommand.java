@@ -52,7 +52,7 @@ final class RepairCommand {
     }
 
     private void requireRepairable() {
-        if (engine.keyspace().store().corruption().files().isEmpty()) {
+        if (engine.keyspace().corruption().files().isEmpty()) {
             throw new CommandException(
                     "ERR no file of the row store is known to be corrupt. SCRUB verifies all files.");
         }
@@ -90,7 +90,7 @@ final class RepairCommand {
     }
 
     private void requireSpace() {
-        long needed = engine.keyspace().store().fileBytes();
+        long needed = engine.keyspace().diskStore().fileBytes();
         if (engine.janitor().spareBytes() < needed) {
             throw new CommandException("ERR a repair copies the data, and needs " + (needed / MIB + 1)
                     + " MB of free disk space above min-free-disk-bytes.");

@@ -304,7 +304,8 @@ public final class Server implements AutoCloseable {
         EngineOptions options = settings.options().withClock(clock);
         options.rocks().pool().count(MemoryBudgetInfo::networkBytes); // for as long as the pool exists
         Engine engine = Engine.take(options, executor, steps);
-        engine.context().fixedDiskThreads((int) configuration.number(Directives.DISK_THREADS));
+        engine.context()
+                .configure(old -> old.withFixedDiskThreads((int) configuration.number(Directives.DISK_THREADS)));
         Server server;
         List<Runnable> undo = new ArrayList<>();
         try {
@@ -401,7 +402,7 @@ public final class Server implements AutoCloseable {
     private void notifyEvents(String letters) {
         EventClasses classes = EventClasses.parse(letters);
         broker.events(classes);
-        engine.context().wantedEvents(classes.wanted());
+        engine.context().configure(old -> old.withWantedEvents(classes.wanted()));
     }
 
     /** Applies {@code rename-command} for clients and scripts. The WAL keeps the original names. */

@@ -1,6 +1,6 @@
 package io.cairn.server;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.server.cluster.client.Succession;
 import io.cairn.server.cluster.service.ClusterService;
 import io.cairn.server.command.CommandException;
@@ -85,7 +85,7 @@ final class ShutdownSequence {
                 && Succession.name(
                         cluster.control(),
                         parts.replication().replication().feeds().all(),
-                        new CommandBatch(parts.engine().context(), true))) {
+                        new CommittableBatch(parts.engine().context(), true))) {
             parts.replication().lastWrites().awaitOne();
         }
     }

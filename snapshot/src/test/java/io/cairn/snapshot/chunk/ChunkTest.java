@@ -15,7 +15,7 @@ import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.state.AccessTable;
-import io.cairn.engine.maintenance.Evictor;
+import io.cairn.engine.maintenance.Eviction;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.UsageClock;
 import io.cairn.snapshot.digest.DumpDigest;
@@ -122,7 +122,7 @@ class ChunkTest {
     @Test
     void continuesWithinAValueWhoseIdleTimeHasChanged() throws IOException {
         try (Engine engine = engineWith(sink -> addLargeValues(sink, new Random(1)), false)) {
-            engine.evictor().settings(new Evictor.Settings(0, Evictor.Order.LAST_USED, false, 5, false));
+            engine.eviction().settings(new Eviction.Settings(0, Eviction.Order.LAST_USED, false, 5, false));
             try (Checkpoint checkpoint = engine.checkpoint()) {
                 Dump expected = new Dump();
                 checkpoint.drain(expected);

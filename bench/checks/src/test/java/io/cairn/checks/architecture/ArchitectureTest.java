@@ -1,10 +1,12 @@
 package io.cairn.checks.architecture;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,10 +16,14 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.Location;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.lock.KeyspaceLock;
 import io.cairn.engine.keyspace.lock.StripeQueue;
 import io.cairn.engine.keyspace.lock.Stripes;
 import io.cairn.engine.keyspace.state.Commit;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.wal.Threads;
 import io.cairn.wal.time.Clock;
 import java.util.ArrayList;
@@ -265,6 +271,7 @@ class ArchitectureTest {
                     "engine.keyspace.batch",
                     "BatchNeeds",
                     "CommandBatch",
+                    "CommittableBatch",
                     "HeapReservation",
                     "Isolation",
                     "KeyWalk",
@@ -526,6 +533,31 @@ class ArchitectureTest {
                 .should()
                 .notDependOnEachOther()
                 .ignoreDependency(DescribedPredicate.alwaysTrue(), resideInAnyPackage("..types.element", "..types.spi"))
+                .check(CLASSES);
+    }
+
+    /** Commands that manage the server or a connection, such as SHUTDOWN and CLIENT TRACKING, are exempt. */
+    @Test
+    void dataCommandsAndTypesSeeOnlyDataAccess() {
+        noClasses()
+                .that()
+                .resideInAnyPackage("io.cairn.engine.types..", "io.cairn.server.command..")
+                .and()
+                .resideOutsideOfPackages("io.cairn.server.command.admin", "io.cairn.server.command.connection")
+                .should()
+                .dependOnClassesThat()
+                .belongToAnyOf(CommittableBatch.class, EngineContext.class, Keyspace.class)
+                .because("the owner of a batch begins and commits it")
+                .check(CLASSES);
+        noMethods()
+                .that()
+                .areDeclaredIn(CommandBatch.class)
+                .and()
+                .arePublic()
+                .should()
+                .haveRawReturnType(belongToAnyOf(CommittableBatch.class, EngineContext.class, Keyspace.class))
+                .orShould()
+                .haveNameMatching("begin.*|commit|abandon|rollback")
                 .check(CLASSES);
     }
 

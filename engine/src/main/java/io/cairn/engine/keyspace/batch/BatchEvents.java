@@ -65,7 +65,7 @@ public final class BatchEvents {
     }
 
     void begin() {
-        wanted = context.wantedEvents();
+        wanted = context.settings().wantedEvents();
     }
 
     /** Returns the number of queued announcements. */

@@ -70,7 +70,7 @@ public final class BatchMode {
 
     /** Whether a command that sets this expiry time deletes the key or field instead, because the time has passed. */
     public boolean expiresImmediately(long expireAtMillis) {
-        return expireAtMillis <= nowMillis && !stream && !context.importMode();
+        return expireAtMillis <= nowMillis && !stream && !context.settings().importMode();
     }
 
     /** Whether a key has expired, and is therefore invisible to commands. */
@@ -109,7 +109,7 @@ public final class BatchMode {
     /** Sets whether subsequent reads leave the keys' LRU and LFU state unchanged. */
     public void quiet(boolean now) {
         quietWrites = now;
-        quiet = now || context.usageForm().changesOnly();
+        quiet = now || context.settings().usageForm().changesOnly();
     }
 
     /** Returns whether a read-only command may update a key as a side effect, such as to cache a result. */

@@ -72,7 +72,7 @@ public final class BatchNeeds {
         if (!batch.mayWaitForDisk()) {
             throw WouldBlockException.INSTANCE;
         }
-        batch.avoidDiskUnderLock(false);
+        batch.access.avoidDiskUnderLock(false);
     }
 
     /** Counts an element row that is set or deleted, both as a visited row and as a change. */
@@ -149,7 +149,7 @@ public final class BatchNeeds {
         }
         long more = changedBytes - coveredBytes + SMALL_BYTES;
         if (needed > givenHeapBytes || force) {
-            if (!batch.context().sharedHeap().take(more, force)) {
+            if (!batch.context.sharedHeap().take(more, force)) {
                 throw new WouldBlockException(new Heap(needed + SMALL_BYTES));
             }
             sharedBytes += more;
@@ -278,7 +278,7 @@ public final class BatchNeeds {
     }
 
     long maxHeapBytes() {
-        return batch.context().maxHeapBytes();
+        return batch.settings().maxHeapBytes();
     }
 
     /**
@@ -299,7 +299,7 @@ public final class BatchNeeds {
         changedBytes = 0;
         loadedBytes = 0;
         if (sharedBytes > 0) {
-            batch.context().sharedHeap().releaseBytes(sharedBytes);
+            batch.context.sharedHeap().releaseBytes(sharedBytes);
             sharedBytes = 0;
         }
         heapBytes = 0;

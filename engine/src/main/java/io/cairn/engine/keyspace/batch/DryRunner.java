@@ -36,7 +36,7 @@ final class DryRunner implements DryRunReads {
     private static final int MAX_ROW_BYTES = 256 << 10;
 
     private final Consumer<List<Runnable>> inParallel;
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private ReadOptions options = ReadOptions.PREFETCH;
     private int serialReads;
     private List<Runnable> collected = new ArrayList<>(0);
@@ -45,7 +45,7 @@ final class DryRunner implements DryRunReads {
     @SuppressWarnings("NullAway") // the batch only stores the reference
     DryRunner(EngineContext context, Consumer<List<Runnable>> inParallel) {
         this.inParallel = inParallel;
-        this.batch = new CommandBatch(context, this);
+        this.batch = new CommittableBatch(context, this);
         batch.mode().importing(true); // a stream accesses keys that have expired by now
     }
 

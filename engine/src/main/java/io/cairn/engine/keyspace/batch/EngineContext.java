@@ -1,10 +1,8 @@
 package io.cairn.engine.keyspace.batch;
 
-import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.event.Announcements;
 import io.cairn.engine.keyspace.event.ChangeListener;
-import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.engine.keyspace.lock.KeyspaceLock;
 import io.cairn.engine.keyspace.lock.StripeQueue;
@@ -16,20 +14,19 @@ import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.keyspace.state.WriteAdmission;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.ReadPool;
-import io.cairn.engine.rows.UsageClock;
 import io.cairn.wal.time.Clock;
-import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The state that all batches share and that survives when a full resync replaces the keyspace: the current keyspace,
- * the lock stripes, the watches, the keyspace lock and the reason why writes are refused.
+ * the settings, the lock stripes, the watches, the keyspace lock and the reason why writes are refused.
  *
  * <p>Every batch holds {@code keyspaceLock} in shared mode from its first command to its commit. An exclusive batch
  * (FLUSHALL, SWAPDB, replacing the keyspace) holds it exclusively.
@@ -37,9 +34,6 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class EngineContext {
-    private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] UNLINK = "UNLINK".getBytes(StandardCharsets.US_ASCII);
-
     final KeyspaceLock keyspaceLock = new KeyspaceLock();
     final Stripes stripes = new Stripes();
 
@@ -62,18 +56,12 @@ public final class EngineContext {
     private final Set<Thread> preempting = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Keyspace current;
     private volatile @Nullable String writeError;
-    private volatile Limits limits = Limits.DEFAULT;
-    private volatile long maxHeapBytes = Long.MAX_VALUE;
+    private volatile KeyspaceSettings settings = KeyspaceSettings.DEFAULT;
     private volatile SharedHeap sharedHeap = SharedHeap.ENDLESS;
-    private volatile int fixedDiskThreads;
-    private volatile boolean lazyExpire;
     private volatile boolean primary = true;
-    private volatile boolean importMode;
     private volatile Announcements announcements = Announcements.NONE;
-    private volatile int wantedEvents;
     private volatile boolean followed;
     private volatile long announcedTo = -1;
-    private volatile UsageClock.Form usageForm = UsageClock.LAST_USED;
     private volatile @Nullable AccessTable accessTable;
 
     private volatile ChangeListener changes = ChangeListener.NONE;
@@ -101,6 +89,16 @@ public final class EngineContext {
     /** Returns the step observer. */
     public StepObserver steps() {
         return steps;
+    }
+
+    /** Returns the current settings. */
+    public KeyspaceSettings settings() {
+        return settings;
+    }
+
+    /** Replaces the settings atomically. */
+    public synchronized void configure(UnaryOperator<KeyspaceSettings> change) {
+        settings = change.apply(settings);
     }
 
     /** The keyspace in use. */
@@ -135,22 +133,12 @@ public final class EngineContext {
 
     /** The number of threads that a pool may use for disk reads now. */
     public int diskThreads() {
-        int fixed = fixedDiskThreads;
+        int fixed = settings.fixedDiskThreads();
         if (fixed > 0) {
             return fixed;
         }
-        ReadPool pool = keyspace().store().readPool();
+        ReadPool pool = keyspace().readPool();
         return pool == null ? DiskReads.MIN_CONCURRENCY : pool.reads().concurrency();
-    }
-
-    /** The value that overrides {@link #diskThreads}, or 0 if that follows the latency of the disk. */
-    public int fixedDiskThreads() {
-        return fixedDiskThreads;
-    }
-
-    /** Sets {@link #fixedDiskThreads()}. */
-    public void fixedDiskThreads(int threads) {
-        fixedDiskThreads = threads;
     }
 
     /** Optimistic transactions' watched keys. */
@@ -207,26 +195,6 @@ public final class EngineContext {
         writeError = reason;
     }
 
-    /** Thresholds of packed encodings. */
-    public Limits limits() {
-        return limits;
-    }
-
-    /** Sets the thresholds. Stored values change their encoding when they are next written. */
-    public void limits(Limits next) {
-        limits = next;
-    }
-
-    /** Returns the total heap budget for large values in bytes. */
-    public long maxHeapBytes() {
-        return maxHeapBytes;
-    }
-
-    /** Sets the total heap budget for large values in bytes. */
-    public void maxHeapBytes(long bytes) {
-        maxHeapBytes = bytes;
-    }
-
     /** Returns the heap budget that all batches share for uncommitted changes. */
     SharedHeap sharedHeap() {
         return sharedHeap;
@@ -268,16 +236,6 @@ public final class EngineContext {
         onReplacement.accept(keyspace());
     }
 
-    /** Name of the command that a deletion of an expired key is logged as: DEL, or UNLINK if so configured. */
-    public byte[] expireCommand() {
-        return lazyExpire ? UNLINK : DEL;
-    }
-
-    /** Whether expired keys are logged as UNLINK rather than DEL. */
-    public void lazyExpire(boolean unlink) {
-        lazyExpire = unlink;
-    }
-
     /** Returns whether this node is a primary and so deletes expired keys. A replica only hides them. */
     public boolean primary() {
         return primary;
@@ -301,20 +259,7 @@ public final class EngineContext {
 
     /** Whether active expiry and eviction run now. */
     public boolean expiresAndEvicts() {
-        return deletesByItself() && !importMode;
-    }
-
-    /**
-     * Whether a tool is importing the data of another server, which then decides when keys expire
-     * ({@code import-mode}).
-     */
-    public boolean importMode() {
-        return importMode;
-    }
-
-    /** Sets {@link #importMode()}. */
-    public void importMode(boolean on) {
-        importMode = on;
+        return deletesByItself() && !settings.importMode();
     }
 
     /** Returns the write admission, which decides when writers must wait. */
@@ -323,23 +268,13 @@ public final class EngineContext {
     }
 
     /** Returns the receiver of committed batches' announcements. */
-    public Announcements announcements() {
+    Announcements announcements() {
         return announcements;
     }
 
     /** Sets {@link #announcements()}. */
     public void announcements(Announcements next) {
         announcements = next;
-    }
-
-    /** Returns the enabled classes of keyspace events as {@link Event#bit bits}. */
-    public int wantedEvents() {
-        return wantedEvents;
-    }
-
-    /** Sets {@link #wantedEvents()}, effective from the next batch. */
-    public void wantedEvents(int bits) {
-        wantedEvents = bits;
     }
 
     /**
@@ -359,23 +294,13 @@ public final class EngineContext {
      * Returns the WAL offset up to which announcements were published before this process started, or -1. Replaying
      * that part publishes nothing.
      */
-    public long announcedTo() {
+    long announcedTo() {
         return announcedTo;
     }
 
     /** Sets {@link #announcedTo()}. */
     public void announcedTo(long position) {
         announcedTo = position;
-    }
-
-    /** Returns which access statistics (LRU or LFU) are kept. */
-    public UsageClock.Form usageForm() {
-        return usageForm;
-    }
-
-    /** Sets {@link #usageForm()}, effective from the janitor's next round. */
-    public void usageForm(UsageClock.Form next) {
-        usageForm = next;
     }
 
     /** Returns the access statistics of the disk store, or null if it has no size limit. */

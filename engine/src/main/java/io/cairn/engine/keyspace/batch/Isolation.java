@@ -40,7 +40,8 @@ public final class Isolation {
     public void begin() {
         active = true;
         frozenMicros = wallMicros();
-        batch.begin(frozenMicros / 1000);
+        batch.mode.clock(frozenMicros / 1000);
+        batch.open();
     }
 
     /** Ends the script or transaction, before its keys are released. */
@@ -90,7 +91,7 @@ public final class Isolation {
     /** A hash records only the earliest deadline of its fields, so any field that has expired counts. */
     private boolean mayHaveExpiredMeanwhile(int db, byte[] key) {
         long began = batch.mode().expiryClockMillis();
-        long now = batch.context().clock().wallMillis();
+        long now = batch.context.clock().wallMillis();
         byte[] row = began == batch.nowMillis() && began < now ? batch.readStored(db, key) : null;
         if (row == null) {
             return false;
@@ -119,6 +120,6 @@ public final class Isolation {
     }
 
     private long wallMicros() {
-        return batch.context().clock().wallMicros();
+        return batch.context.clock().wallMicros();
     }
 }

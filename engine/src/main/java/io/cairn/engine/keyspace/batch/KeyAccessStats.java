@@ -20,7 +20,7 @@ public final class KeyAccessStats {
 
     /** Creates a view of the statistics of a batch's keyspace. */
     public KeyAccessStats(CommandBatch batch) {
-        this.context = batch.context();
+        this.context = batch.context;
         this.batch = batch;
         this.usage = context.keyspace().store().usage();
         this.table = context.accessTable();
@@ -33,7 +33,7 @@ public final class KeyAccessStats {
 
     /** Returns whether the statistics are access frequencies (LFU) rather than last access times (LRU). */
     public boolean isFrequency() {
-        return context.usageForm().frequency();
+        return context.settings().usageForm().frequency();
     }
 
     /** Seconds since the key was used. */

@@ -38,7 +38,7 @@ public final class KeyChanges implements AutoCloseable {
     /** Starts to collect the changes of a database. */
     public static KeyChanges follow(CommandBatch batch, int db, Visitor visitor) {
         KeyChanges changes = new KeyChanges(batch, db, visitor);
-        batch.context().watches().keyListeners.add(changes.listener);
+        batch.context.watches().keyListeners.add(changes.listener);
         return changes;
     }
 
@@ -59,7 +59,7 @@ public final class KeyChanges implements AutoCloseable {
     }
 
     private boolean stop() {
-        return batch.context().watches().keyListeners.remove(listener);
+        return batch.context.watches().keyListeners.remove(listener);
     }
 
     @Override

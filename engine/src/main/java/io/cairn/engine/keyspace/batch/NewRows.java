@@ -3,6 +3,7 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.LiveSize;
 import io.cairn.engine.keyspace.state.RowSizes;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowFiles;
 import io.cairn.engine.rows.StorageException;
@@ -38,8 +39,10 @@ public final class NewRows implements AutoCloseable {
     /** Creates a destination for about {@code count} rows. */
     public NewRows(CommandBatch batch, long count) {
         this.batch = batch;
-        this.files = count >= MIN_INGESTED_ROWS && batch.mayWaitForDisk()
-                ? batch.current().store().newFiles()
+        this.files = count >= MIN_INGESTED_ROWS
+                        && batch.mayWaitForDisk()
+                        && batch.current().store() instanceof DiskStore disk
+                ? disk.newFiles()
                 : null;
         LiveSize size = files == null ? null : batch.current().liveSize();
         this.ingested = size == null ? new RowSizes() : size.newSizes();

@@ -34,7 +34,7 @@ public final class RowPrefetcher {
 
     /** Whether the current store reads from a disk. Otherwise there is nothing to prefetch. */
     public boolean hasDisk() {
-        return context.keyspace().store().readPool() != null;
+        return context.keyspace().readPool() != null;
     }
 
     /** The number of threads that a pool may use for disk reads now. */
@@ -79,7 +79,7 @@ public final class RowPrefetcher {
     /** Starts reads on a pool thread. */
     public Prefetch start(Runnable reads) {
         Prefetch prefetch = new Prefetch(reads);
-        ReadPool pool = context.keyspace().store().readPool();
+        ReadPool pool = context.keyspace().readPool();
         if (pool != null) {
             pool.threads().add(prefetch::run, concurrency());
         }

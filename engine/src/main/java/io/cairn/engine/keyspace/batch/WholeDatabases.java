@@ -181,7 +181,7 @@ public final class WholeDatabases {
         }
         long keys = used.stream().mapToLong(this::keys).sum();
         if (!used.isEmpty()) {
-            batch.context().watches().notifyWatchers(this::lost);
+            batch.context.watches().notifyWatchers(this::lost);
             used.stream().forEach(change()::renew);
         }
         return keys;
@@ -209,7 +209,7 @@ public final class WholeDatabases {
         if (!batch.mode().isStreaming()) {
             abortImports();
         }
-        batch.context().watches().notifyWatchers((of, key) -> of == db ? lost(db, key) : null);
+        batch.context.watches().notifyWatchers((of, key) -> of == db ? lost(db, key) : null);
         if (batch.hasSlots()) {
             inUse().stream().forEach(change()::renew);
         } else {
@@ -219,7 +219,7 @@ public final class WholeDatabases {
 
     /** Swaps two databases. */
     public void swap(int one, int other) {
-        batch.context().watches().notifyWatchers((db, key) -> {
+        batch.context.watches().notifyWatchers((db, key) -> {
             boolean comes = db == one && isAlive(other, key) || db == other && isAlive(one, key);
             return comes ? Watches.Watcher::modified : db == one || db == other ? lost(db, key) : null;
         });
@@ -239,7 +239,7 @@ public final class WholeDatabases {
     private BitSet renew(BitSet slots) {
         BitSet dropped = inUse();
         dropped.and(slots);
-        batch.context().watches().notifyWatchers((db, key) -> dropped.get(KeySlot.of(key)) ? lost(db, key) : null);
+        batch.context.watches().notifyWatchers((db, key) -> dropped.get(KeySlot.of(key)) ? lost(db, key) : null);
         if (!dropped.isEmpty()) {
             dropped.stream().forEach(change()::renew);
         }
@@ -253,7 +253,7 @@ public final class WholeDatabases {
     public void lose(BitSet slots) {
         change().imports = layout.imports(state()).withLost(slots);
         if (!batch.mode().isStreaming()) {
-            batch.logOutOfBand(SlotControlRecord.lost(slots));
+            batch.log.outOfBand(SlotControlRecord.lost(slots));
         }
     }
 
@@ -273,7 +273,7 @@ public final class WholeDatabases {
         if (batch.hasSlots()) {
             BitSet renewed = renew(given.slots());
             renewed.andNot(given.lost());
-            renewed.stream().forEach(slot -> batch.logOutOfBand(SlotImports.words("CLUSTER FLUSHSLOT " + slot)));
+            renewed.stream().forEach(slot -> batch.log.outOfBand(SlotImports.words("CLUSTER FLUSHSLOT " + slot)));
         } else {
             dropKeys(given.slots());
         }
@@ -282,7 +282,7 @@ public final class WholeDatabases {
         }
         given.arriving().keySet().forEach(move -> {
             imported(move);
-            batch.logOutOfBand(SlotImports.words("CLUSTER SYNCSLOTS FINISH STATE FAILED NAME " + move));
+            batch.log.outOfBand(SlotImports.words("CLUSTER SYNCSLOTS FINISH STATE FAILED NAME " + move));
         });
     }
 

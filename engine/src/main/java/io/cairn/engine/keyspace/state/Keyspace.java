@@ -3,9 +3,12 @@ package io.cairn.engine.keyspace.state;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.Corruption;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
@@ -59,6 +62,7 @@ public final class Keyspace implements AutoCloseable {
     private static final String PERMANENT = ". Reads continue. Check the server log and the disk, then restart.";
 
     private final RowStore store;
+    private final @Nullable ReadPool readPool;
     private final @Nullable Wal wal;
     private final AppliedState state;
     private final Versions versions;
@@ -95,8 +99,9 @@ public final class Keyspace implements AutoCloseable {
         this.state = state;
         this.versions = versions;
         this.commitLock = commitLock;
-        if (wal != null) {
-            store.beforeFlush(() -> sync(wal));
+        this.readPool = store instanceof DiskStore disk ? disk.readPool() : null;
+        if (wal != null && store instanceof DiskStore disk) {
+            disk.beforeFlush(() -> sync(wal));
         }
     }
 
@@ -194,6 +199,24 @@ public final class Keyspace implements AutoCloseable {
         return store;
     }
 
+    /** The rows, for a caller that knows that they are on disk. */
+    public DiskStore diskStore() {
+        if (store instanceof DiskStore disk) {
+            return disk;
+        }
+        throw new IllegalStateException("the in-memory store has no files");
+    }
+
+    /** The threads that prefetch rows, or null if the rows are in memory. */
+    public @Nullable ReadPool readPool() {
+        return readPool;
+    }
+
+    /** The corrupt files of the store; none if the rows are in memory. */
+    public Corruption corruption() {
+        return store instanceof DiskStore disk ? disk.corruption() : new Corruption();
+    }
+
     /** The size of the live data, or null if it is not tracked. */
     public @Nullable LiveSize liveSize() {
         return liveSize.get();
@@ -206,7 +229,9 @@ public final class Keyspace implements AutoCloseable {
 
     /** Starts warming the store's caches in the background. */
     public void refillCaches() {
-        store.refillCaches(MetaRow::versionOfElements);
+        if (store instanceof DiskStore disk) {
+            disk.refillCaches(MetaRow::versionOfElements);
+        }
     }
 
     /** Returns the WAL, or null if the memory engine runs without one. */
@@ -280,7 +305,8 @@ public final class Keyspace implements AutoCloseable {
     public boolean isRenewable() {
         Throwable cause = failure;
         cause = cause == null ? store.failure() : cause;
-        return !isFrozen && (cause == null || (store.durable() && !(cause instanceof CorruptStoreException)));
+        return !isFrozen
+                && (cause == null || (store instanceof DiskStore && !(cause instanceof CorruptStoreException)));
     }
 
     public long newVersion() {

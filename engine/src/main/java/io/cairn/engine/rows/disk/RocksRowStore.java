@@ -4,6 +4,7 @@ import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.GapCursor;
 import io.cairn.engine.rows.Gaps;
@@ -17,14 +18,12 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowFiles;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowRange;
-import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.buffer.Table;
 import io.cairn.engine.rows.buffer.WriteBuffer;
-import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.bulk.NewFiles;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.CommitListener;
@@ -79,12 +78,12 @@ import org.rocksdb.RocksDB;
  *   <li>A directory with missing or corrupt files is rejected and left unchanged.
  * </ul>
  *
- * <p>Life cycle: {@link #open}, use, close. A {@link BulkLoad} can build the files of a new store. Closing waits for
+ * <p>Life cycle: {@link #open}, use, close. A bulk load can build the files of a new store. Closing waits for
  * reads in progress; after it, any operation that needs RocksDB throws.
  *
  * <p><i>Thread-safe.</i>
  */
-public final class RocksRowStore implements RowStore {
+public final class RocksRowStore implements DiskStore {
 
     /** The divisor of the row cache size, or of a smaller heap, that gives the size of the range cache on the heap. */
     private static final int RANGES_SHARE = 8;
@@ -795,11 +794,6 @@ public final class RocksRowStore implements RowStore {
     @Override
     public List<String> scrubMetadata() {
         return manifestCopy.scrub();
-    }
-
-    @Override
-    public boolean durable() {
-        return true;
     }
 
     // ---- statistics

@@ -233,11 +233,6 @@ public final class MemoryRowStore implements RowStore {
     }
 
     @Override
-    public boolean durable() {
-        return false;
-    }
-
-    @Override
     public Map<String, Long> stats() {
         Map<String, Long> stats = new LinkedHashMap<>();
         for (MemoryTable table : tables) {

@@ -1,12 +1,11 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.MemoryPool;
-import io.cairn.engine.rows.disk.RocksRowStore;
 import java.lang.management.ManagementFactory;
 import java.util.Locale;
 
 /**
- * The memory, disk and CPU settings of a {@link RocksRowStore}.
+ * The memory, disk and CPU settings of the RocksDB row store.
  *
  * <p><i>Immutable.</i>
  *

@@ -41,7 +41,7 @@ class CommandBatchTest {
     private final MemoryRowStore store = new MemoryRowStore();
     private final EngineContext context = new EngineContext(Clock.SYSTEM);
     private Keyspace keyspace = newKeyspace();
-    private CommandBatch batch = new CommandBatch(context, true);
+    private CommittableBatch batch = new CommittableBatch(context, true);
 
     private Keyspace newKeyspace() {
         return new Keyspace(store, null, AppliedState.empty(WalIdentity.of("a".repeat(40)), 4, 0, -1));
@@ -51,7 +51,7 @@ class CommandBatchTest {
     void open() {
         keyspace = newKeyspace();
         context.keyspace(keyspace);
-        batch = new CommandBatch(context, true);
+        batch = new CommittableBatch(context, true);
     }
 
     private static byte[] row(String value, long expireAtMillis) {
@@ -80,7 +80,7 @@ class CommandBatchTest {
     @Test
     void seesItsOwnWritesBeforeOthersDo() {
         set(0, "k", row("v", MetaRow.NO_EXPIRY));
-        CommandBatch other = new CommandBatch(context, true);
+        CommittableBatch other = new CommittableBatch(context, true);
         other.begin(NOW);
         assertNotNull(batch.read(0, bytes("k")));
         assertNull(other.read(0, bytes("k")));
@@ -100,7 +100,7 @@ class CommandBatchTest {
 
     @Test
     void refusesChangesThatExceedTheHeapBudget() {
-        context.maxHeapBytes(8 << 20);
+        context.configure(old -> old.withMaxHeapBytes(8 << 20));
         int most = (8 << 20) / 100;
         for (int step = 0; step < 3; step++) {
             batch.begin(NOW);
@@ -112,7 +112,7 @@ class CommandBatchTest {
         }
         batch.begin(NOW);
         batch.beginUnit(true);
-        CommandBatch.Mark before = batch.mark();
+        CommittableBatch.Mark before = batch.mark();
         assertThrows(StorageException.class, () -> changeRows(most));
         batch.rollback(before);
         changeRows(most / 2); // what was taken back does not count
@@ -159,7 +159,7 @@ class CommandBatchTest {
         batch.exclusively(NOW, () -> {
             batch.beginUnit(true);
             batch.whole().flush(1);
-            CommandBatch.Mark mark = batch.mark();
+            CommittableBatch.Mark mark = batch.mark();
             batch.whole().flush(0);
             batch.set(0, bytes("new"), row("v", MetaRow.NO_EXPIRY));
             batch.whole().swap(0, 2);
@@ -189,7 +189,7 @@ class CommandBatchTest {
         batch.begin(NOW);
         assertArrayEquals(bytes("one"), batch.rows().getAndKeep(element, false));
         assertNull(batch.rows().getAndKeep(bytes("version1other+++t"), true));
-        CommandBatch.Mark mark = batch.mark();
+        CommittableBatch.Mark mark = batch.mark();
         batch.rows().put(Family.ROWS, element, bytes("two"));
         assertArrayEquals(bytes("two"), batch.rows().getAndKeep(element, false));
         batch.rows().delete(Family.ROWS, element);
@@ -198,7 +198,7 @@ class CommandBatchTest {
         assertArrayEquals(bytes("one"), batch.rows().getAndKeep(element, false));
         batch.commit();
 
-        CommandBatch other = new CommandBatch(context, true);
+        CommittableBatch other = new CommittableBatch(context, true);
         other.begin(NOW);
         other.rows().put(Family.ROWS, element, bytes("three"));
         other.endUnit();
@@ -293,7 +293,7 @@ class CommandBatchTest {
     void rollsBackKeysRowsAndLogToAMark() {
         set(0, "a", row("1", MetaRow.NO_EXPIRY));
         String before = log();
-        CommandBatch.Mark mark = batch.mark();
+        CommittableBatch.Mark mark = batch.mark();
         assertTrue(batch.tryLock(0, bytes("b")));
         batch.beginUnit(true);
         batch.set(0, bytes("a"), null);
@@ -313,7 +313,7 @@ class CommandBatchTest {
     void rollsBackAUnitThatCouldNotBeLogged() {
         set(0, "a", row("1", MetaRow.NO_EXPIRY));
         String before = log();
-        CommandBatch.Mark mark = batch.mark();
+        CommittableBatch.Mark mark = batch.mark();
         batch.beginUnit(true);
         batch.set(0, bytes("a"), null);
         batch.effect(0, bytes("DEL"), bytes("a"));
@@ -431,7 +431,7 @@ class CommandBatchTest {
     @Test
     void notifiesRowListenersBeforeReleasingTheStripe() {
         List<String> told = new ArrayList<>();
-        CommandBatch other = new CommandBatch(context, true);
+        CommittableBatch other = new CommittableBatch(context, true);
         other.begin(NOW);
         Watches.Listener listener = (family, row) -> told.add(
                 family + " " + new String(row, StandardCharsets.US_ASCII) + " " + other.tryLock(0, bytes("a")));
@@ -459,7 +459,7 @@ class CommandBatchTest {
         AtomicInteger told = new AtomicInteger();
         context.watches().add(0, bytes("a"), told::incrementAndGet);
         set(0, "b", row("v", MetaRow.NO_EXPIRY));
-        CommandBatch.Mark mark = batch.mark();
+        CommittableBatch.Mark mark = batch.mark();
         assertTrue(batch.tryLock(0, bytes("a")));
         batch.set(0, bytes("a"), row("w", MetaRow.NO_EXPIRY));
         batch.touch(0, bytes("a"));

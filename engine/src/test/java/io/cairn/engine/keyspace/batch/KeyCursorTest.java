@@ -29,13 +29,13 @@ import org.junit.jupiter.api.Test;
 /** A cursor over keys, with what the batch has not committed yet. */
 class KeyCursorTest {
     private final EngineContext context = new EngineContext(Clock.SYSTEM);
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private int steps;
 
     KeyCursorTest() {
         AppliedState state = AppliedState.empty(WalIdentity.of("f".repeat(40)), 16, 0, -1);
         context.keyspace(new Keyspace(counted(RowStore.class, new MemoryRowStore()), null, state));
-        batch = new CommandBatch(context, true);
+        batch = new CommittableBatch(context, true);
         batch.begin(1);
     }
 
@@ -83,7 +83,7 @@ class KeyCursorTest {
 
     private void runScript(Set<String> model, Random random) {
         for (int step = 0; step < 40; step++) {
-            CommandBatch.Mark mark = batch.mark();
+            CommittableBatch.Mark mark = batch.mark();
             TreeSet<String> before = new TreeSet<>(model);
             boolean exists = random.nextBoolean();
             for (int i = random.nextInt(200), end = i + random.nextInt(100); i < end; i++) {

@@ -34,8 +34,8 @@ public class PublicationStress {
     private static final byte[][] KEYS = {{'a'}, {'b'}};
     private static final byte[] EFFECT = {'x'};
     private static final EngineContext CONTEXT = new EngineContext(Clock.SYSTEM);
-    private static final CommandBatch WRITER = new CommandBatch(CONTEXT, true);
-    private static final CommandBatch READER = new CommandBatch(CONTEXT, true);
+    private static final CommittableBatch WRITER = new CommittableBatch(CONTEXT, true);
+    private static final CommittableBatch READER = new CommittableBatch(CONTEXT, true);
 
     private static long written; // writer only
     private static int reads; // reader only

@@ -44,12 +44,12 @@ class SavepointTest {
         }
     }
 
-    private record Savepoint(CommandBatch.Mark mark, int[] model) {}
+    private record Savepoint(CommittableBatch.Mark mark, int[] model) {}
 
-    private CommandBatch begin() {
+    private CommittableBatch begin() {
         context.keyspace(
                 new Keyspace(new MemoryRowStore(), null, AppliedState.empty(WalIdentity.of("a".repeat(40)), 1, 0, -1)));
-        CommandBatch batch = new CommandBatch(context, true);
+        CommittableBatch batch = new CommittableBatch(context, true);
         batch.begin(1);
         for (int i = 0; i < KEYS; i++) {
             assertTrue(batch.tryLock(0, key(i)));
@@ -70,7 +70,7 @@ class SavepointTest {
     @Seeded(runs = 20)
     void rollsBackToAnyActiveSavepoint(long seed) {
         Random random = new Random(seed);
-        CommandBatch batch = begin();
+        CommittableBatch batch = begin();
         Deque<Savepoint> active = new ArrayDeque<>();
         int[] model = new int[2 * KEYS];
         for (int step = 0; step < 2000; step++) {
@@ -98,7 +98,7 @@ class SavepointTest {
         }
     }
 
-    private static void change(CommandBatch batch, int[] model, int index, int value) {
+    private static void change(CommittableBatch batch, int[] model, int index, int value) {
         byte[] key = key(index);
         if (index < KEYS) {
             batch.set(0, key, value == 0 ? null : meta(ValueType.STRING, key(value)));
@@ -113,7 +113,7 @@ class SavepointTest {
         model[index] = value;
     }
 
-    private static int[] values(CommandBatch batch) {
+    private static int[] values(CommittableBatch batch) {
         int[] values = new int[2 * KEYS];
         Arrays.setAll(values, i -> {
             byte[] row = i < KEYS ? batch.peek(0, key(i)) : batch.rows().get(Family.ROWS, key(i));
@@ -124,14 +124,14 @@ class SavepointTest {
 
     @Test
     void countsRepeatedlyChangedRowsOnceAndEveryCommand() {
-        context.maxHeapBytes(8 << 20);
-        CommandBatch batch = begin();
-        CommandBatch.Mark unit = batch.mark();
+        context.configure(old -> old.withMaxHeapBytes(8 << 20));
+        CommittableBatch batch = begin();
+        CommittableBatch.Mark unit = batch.mark();
         byte[] chunk = new byte[8192];
         byte[] inline = meta(ValueType.STRING, chunk);
         Runnable tenThousandCommands = () -> {
             for (int i = 0; i < 10_000; i++) {
-                CommandBatch.Mark command = batch.mark();
+                CommittableBatch.Mark command = batch.mark();
                 batch.rows().put(Family.ROWS, key(0), chunk);
                 batch.rows().put(Family.ROWS, key(0), chunk);
                 batch.set(0, key(1), inline);
@@ -152,9 +152,9 @@ class SavepointTest {
 
     @Test
     void editsACopyOfAStoredRow() {
-        CommandBatch batch = begin();
+        CommittableBatch batch = begin();
         byte[] stored = {1};
-        CommandBatch.Mark before = batch.mark();
+        CommittableBatch.Mark before = batch.mark();
         byte[] own = batch.rows().writable(Family.SCORES, key(0), stored);
         batch.rows().edit(own, new Add(2));
         assertSame(own, batch.rows().writable(Family.SCORES, key(0), own));
@@ -166,12 +166,12 @@ class SavepointTest {
 
     @Test
     void ordersChangedKeysByWhenTheyGotTheirType() {
-        CommandBatch batch = begin();
-        CommandBatch.Mark unit = batch.mark();
+        CommittableBatch batch = begin();
+        CommittableBatch.Mark unit = batch.mark();
         batch.set(0, key(0), meta(ValueType.STRING, key(1)));
         batch.set(0, key(1), meta(ValueType.LIST, key(1)));
         batch.touch(0, key(3));
-        CommandBatch.Mark command = batch.mark();
+        CommittableBatch.Mark command = batch.mark();
         batch.set(0, key(0), meta(ValueType.LIST, key(1)));
         batch.set(0, key(2), meta(ValueType.LIST, key(1)));
         batch.set(0, key(1), meta(ValueType.LIST, key(2)));

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
@@ -93,7 +94,7 @@ class RocksBlobsTest extends RowStoreContract {
             byte[] key = bytes("k" + i);
             write(batch -> batch.delete(Family.SCORES, key));
         }
-        store.compact();
+        ((DiskStore) store).compact();
         assertTrue(
                 store.stats().get("sst_bytes") < LONG, "left: " + store.stats().get("sst_bytes"));
     }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
@@ -60,7 +61,7 @@ class RocksRowStoreTest extends RowStoreContract {
             write(batch -> batch.put(Family.ROWS, row(7, member), bytes("old")));
         }
         store = reopened(store);
-        store.refillCaches(any -> 7);
+        ((DiskStore) store).refillCaches(any -> 7);
         Random random = new Random(seed);
         List<Thread> refills = Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().equals("cache-refill"))
@@ -101,7 +102,7 @@ class RocksRowStoreTest extends RowStoreContract {
             }
         });
         store = reopened(store);
-        store.refillCaches(any -> 7);
+        ((DiskStore) store).refillCaches(any -> 7);
         long misses;
         do {
             misses = store.stats().get("element_cache_misses");
@@ -124,7 +125,7 @@ class RocksRowStoreTest extends RowStoreContract {
         write(batch -> batch.put(Family.ROWS, row(7, 1), bytes(row)));
         write(batch -> batch.put(Family.ROWS, row(7, 2), bytes("short")));
         store = reopened(store);
-        store.refillCaches(any -> 7);
+        ((DiskStore) store).refillCaches(any -> 7);
         while (store.stats().get("element_cache_rows") == 0) {
             Thread.onSpinWait();
         }
@@ -156,9 +157,9 @@ class RocksRowStoreTest extends RowStoreContract {
         write(batch -> batch.put(Family.ROWS, row(7, 2), bytes("left")));
         store.flush();
         long merged = store.stats().get("compaction_written_bytes");
-        store.cancelCompactions();
-        store.compact();
-        store.reclaim(Family.ROWS, row(6), row(7), 1L << 30);
+        ((DiskStore) store).cancelCompactions();
+        ((DiskStore) store).compact();
+        ((DiskStore) store).reclaim(Family.ROWS, row(6), row(7), 1L << 30);
         assertEquals(merged, store.stats().get("compaction_written_bytes"));
         write(batch -> batch.put(Family.ROWS, row(7, 3), bytes("last")));
         store = reopened(store);
@@ -172,8 +173,8 @@ class RocksRowStoreTest extends RowStoreContract {
     void deletesAReclaimedRangeDurablyBeforeAnyCompaction() {
         write(batch -> batch.put(Family.ROWS, row(7, 1), bytes("reclaimed")));
         write(batch -> batch.put(Family.ROWS, row(8, 1), bytes("in the same file")));
-        store.cancelCompactions();
-        store.reclaim(Family.ROWS, row(7), row(8), 1L << 30);
+        ((DiskStore) store).cancelCompactions();
+        ((DiskStore) store).reclaim(Family.ROWS, row(7), row(8), 1L << 30);
         store.close();
         store = open(directory.resolve("rows"));
         assertNull(store.get(Family.ROWS, row(7, 1), ReadOptions.DISK));
@@ -448,7 +449,7 @@ class RocksRowStoreTest extends RowStoreContract {
                 "");
         int versions = 200;
         int together = 40;
-        try (RowStore opened = RocksRowStore.open(directory.resolve("small"), smallFiles)) {
+        try (DiskStore opened = RocksRowStore.open(directory.resolve("small"), smallFiles)) {
             for (int version = 0; version < versions; version++) {
                 RowBatch batch = opened.newBatch();
                 for (int i = 0; i < 520; i++) {

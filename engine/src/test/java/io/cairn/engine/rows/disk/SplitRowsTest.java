@@ -13,9 +13,10 @@ import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
@@ -89,7 +90,7 @@ final class SplitRowsTest {
         return MetaRow.of(ValueType.STRING, Encoding.RAW, false, expireAtMillis, value);
     }
 
-    private CommandBatch locked(byte[] key) {
+    private CommittableBatch locked(byte[] key) {
         assertTrue(bench.batch.tryLock(0, key));
         return bench.batch;
     }
@@ -136,7 +137,7 @@ final class SplitRowsTest {
                 reopen(random.nextInt(3) << 20);
             }
             if (random.nextInt(4) == 0) {
-                bench.store.refillCaches(MetaRow::versionOfElements);
+                ((DiskStore) bench.store).refillCaches(MetaRow::versionOfElements);
             }
         }
         try (RowView checkpoint = bench.store.checkpoint(directory.resolve("checkpoint"))) {
@@ -258,7 +259,7 @@ final class SplitRowsTest {
             reopen();
         }
         if (source.equals("warmed cache")) {
-            bench.store.refillCaches(MetaRow::versionOfElements);
+            ((DiskStore) bench.store).refillCaches(MetaRow::versionOfElements);
             await("the row is cached", () -> bench.store.peekPrefix(KeyHash.of(0, KEY), 0, KEY, 1) != null);
         }
         assertArrayEquals(string(1000, 1, LATER), bench.row(KEY));

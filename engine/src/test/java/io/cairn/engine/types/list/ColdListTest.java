@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.RowStore;
@@ -66,7 +66,7 @@ class ColdListTest {
     private RowStore openCold() {
         try (RowStore store = open()) {
             on(store);
-            CommandBatch batch = new CommandBatch(context, true);
+            CommittableBatch batch = new CommittableBatch(context, true);
             byte[][] items = new byte[1000][];
             for (int i = 0; i < ITEMS; i++) {
                 items[i % items.length] = item(i);
@@ -88,7 +88,7 @@ class ColdListTest {
     }
 
     /** Runs something in a batch that must not wait, until it need not; at first in one that may. */
-    private <T> T read(CommandBatch hasty, CommandBatch patient, Function<CommandBatch, T> work)
+    private <T> T read(CommittableBatch hasty, CommittableBatch patient, Function<CommittableBatch, T> work)
             throws InterruptedException {
         while (true) {
             try {
@@ -104,7 +104,7 @@ class ColdListTest {
         }
     }
 
-    private static <T> T inBatch(CommandBatch batch, Function<CommandBatch, T> work) {
+    private static <T> T inBatch(CommittableBatch batch, Function<CommittableBatch, T> work) {
         batch.begin(Workbench.NOW);
         assertTrue(batch.tryLock(0, KEY));
         T result = work.apply(batch);
@@ -113,7 +113,7 @@ class ColdListTest {
         return result;
     }
 
-    private static byte[] row(CommandBatch batch) {
+    private static byte[] row(CommittableBatch batch) {
         byte[] row = batch.write(0, KEY);
         assertNotNull(row);
         return row;
@@ -122,8 +122,8 @@ class ColdListTest {
     private void pops(boolean atHead) throws InterruptedException {
         try (RowStore store = openCold()) {
             on(store);
-            CommandBatch hasty = new CommandBatch(context, false);
-            CommandBatch patient = new CommandBatch(context, true);
+            CommittableBatch hasty = new CommittableBatch(context, false);
+            CommittableBatch patient = new CommittableBatch(context, true);
             inBatch(patient, ColdListTest::row); // the key itself
             for (int i = 0; i < ITEMS; i++) {
                 byte[] popped = read(
@@ -154,7 +154,7 @@ class ColdListTest {
                     Thread.onSpinWait();
                 }
             });
-            CommandBatch replaying = new CommandBatch(context, true);
+            CommittableBatch replaying = new CommittableBatch(context, true);
             replaying.mode().streaming(true);
             for (int i = 0; i < 1000; i++) {
                 assertEquals(
@@ -176,9 +176,9 @@ class ColdListTest {
             on(store);
             byte[][] items = new byte[1000][];
             Arrays.setAll(items, ColdListTest::item);
-            inBatch(new CommandBatch(context, true), batch -> Lists.push(batch, 0, KEY, null, false, items, 0));
+            inBatch(new CommittableBatch(context, true), batch -> Lists.push(batch, 0, KEY, null, false, items, 0));
             store.flush();
-            CommandBatch loop = new CommandBatch(context, false);
+            CommittableBatch loop = new CommittableBatch(context, false);
             for (byte[] item : items) {
                 List<byte[]> popped = inBatch(loop, batch -> Lists.pop(batch, 0, KEY, row(batch), true, 1));
                 assertEquals(text(item), text(popped.get(0)));
@@ -191,8 +191,8 @@ class ColdListTest {
     void isReadPageByPage() throws InterruptedException {
         try (RowStore store = openCold()) {
             on(store);
-            CommandBatch hasty = new CommandBatch(context, false);
-            CommandBatch patient = new CommandBatch(context, true);
+            CommittableBatch hasty = new CommittableBatch(context, false);
+            CommittableBatch patient = new CommittableBatch(context, true);
             inBatch(patient, ColdListTest::row);
             for (int from = 0; from < ITEMS; from += PAGE) {
                 int first = from;

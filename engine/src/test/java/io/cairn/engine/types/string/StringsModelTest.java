@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
@@ -50,7 +50,7 @@ public class StringsModelTest {
             Map<Integer, byte[]> committed = Map.of();
             for (int step = 0; step < 300; step++) {
                 Map<Integer, byte[]> before = new HashMap<>(model);
-                CommandBatch.Mark mark = bench.batch.mark();
+                CommittableBatch.Mark mark = bench.batch.mark();
                 bench.batch.beginUnit(true);
                 while (!tryChange(bench, random)) {
                     bench.batch.rollback(mark);

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
@@ -193,7 +193,7 @@ public class ScoreIndexTest {
         assertEquals(-1, SortedSets.rank(bench.batch, row, bytes("nobody")));
     }
 
-    private static List<String> range(CommandBatch batch, byte[] row, int from, int to, boolean reverse) {
+    private static List<String> range(CommittableBatch batch, byte[] row, int from, int to, boolean reverse) {
         List<String> found = new ArrayList<>();
         try (ScoredCursor cursor = SortedSets.byRank(batch, row, from, to, reverse)) {
             while (cursor.next()) {
@@ -361,7 +361,7 @@ public class ScoreIndexTest {
 
     /** Runs a pop and an insertion, either of which may rebalance the index, as a script that is then aborted. */
     private static void changeAndRollBack(Workbench bench, Random random) {
-        CommandBatch.Mark mark = bench.batch.mark();
+        CommittableBatch.Mark mark = bench.batch.mark();
         SortedSetEdit pop = edit(bench);
         pop.pop(false, 1 + random.nextInt(100));
         pop.finish();
@@ -384,7 +384,7 @@ public class ScoreIndexTest {
             edit.finish();
             bench.batch.endUnit();
             assertFalse(isCounted(read(bench)));
-            CommandBatch.Mark mark = bench.batch.mark();
+            CommittableBatch.Mark mark = bench.batch.mark();
             SortedSetEdit another = edit(bench);
             another.add(bytes("one more"), 7);
             another.finish();

@@ -1,6 +1,7 @@
 package io.cairn.server.backup;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.command.Call;
@@ -339,7 +340,7 @@ public final class BackupService implements AutoCloseable {
         if (archiveDir == null && destination == null) {
             throw new CommandException("ERR there is no archive: set archive-dir, or name a directory");
         }
-        call.batch().commit(); // releases its locks before waiting
+        CommittableBatch.of(call.batch()).commit(); // releases its locks before waiting
         if (!idle.tryAcquire()) {
             throw new CommandException(IN_PROGRESS);
         }
@@ -370,7 +371,7 @@ public final class BackupService implements AutoCloseable {
     /** BACKUP CLAIM: takes over or creates the archive, and replies with the name of the first new base backup. */
     private Reply claim(Call call) {
         Archiver running = requireArchiver();
-        call.batch().commit(); // releases its locks before waiting
+        CommittableBatch.of(call.batch()).commit(); // releases its locks before waiting
         try {
             // Scheduled attempts fail quickly while the archive is refused, so one of them must not reject the claim.
             if (!idle.tryAcquire(CLAIM_WAIT_MILLIS, TimeUnit.MILLISECONDS)) {
@@ -391,7 +392,7 @@ public final class BackupService implements AutoCloseable {
     /** BACKUP FLUSH: replies with the offset up to which the archive can be restored. */
     private Reply flush(Call call) {
         Archiver running = requireArchiver();
-        call.batch().commit(); // releases its locks before waiting
+        CommittableBatch.of(call.batch()).commit(); // releases its locks before waiting
         try {
             Progress progress = running.flush(true, () -> !closed);
             if (progress.baseMillis() == 0) {

@@ -56,7 +56,7 @@ final class CheckpointCopy {
             throw new IOException("a base backup needs the WAL, and this server runs with wal no: use SAVE");
         }
         // A full resync may replace the store during the backup, and the new store reuses file names.
-        Corruption corruption = engine.keyspace().store().corruption();
+        Corruption corruption = engine.keyspace().corruption();
         try (Checkpoint checkpoint = engine.checkpoint()) {
             long now = engine.clock().wallMillis();
             long recordMillis = wal.millisAt(checkpoint.state().offset());

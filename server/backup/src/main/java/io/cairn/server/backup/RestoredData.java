@@ -5,7 +5,7 @@ import static io.cairn.server.command.TextBytes.ascii;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.Configuration;
@@ -68,7 +68,7 @@ public final class RestoredData implements Closeable {
     public Exported each(byte[] pattern, Sink sink) throws IOException {
         long keys = 0;
         long expired = 0;
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         for (int db = 0; db < engine.keyspace().state().databases(); db++) {
             if (engine.keyspace().state().keys(db) == 0) {
                 continue;
@@ -100,7 +100,7 @@ public final class RestoredData implements Closeable {
         return new Exported(keys, expired);
     }
 
-    private static Reply answer(CommandBatch batch, int db, byte[]... args) {
+    private static Reply answer(CommittableBatch batch, int db, byte[]... args) {
         batch.begin(LONG_AGO_MILLIS);
         try {
             return FileCommands.answer(batch, db, args);

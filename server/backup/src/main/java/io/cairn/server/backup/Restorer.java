@@ -3,7 +3,7 @@ package io.cairn.server.backup;
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.offline.DirectoryRestore;
@@ -141,7 +141,7 @@ public final class Restorer {
         }
         AppliedState state = restore.rows();
         CommandExecutor executor = FileCommands.ofLog();
-        CommandBatch batch = new CommandBatch(restore.context(), true);
+        CommittableBatch batch = new CommittableBatch(restore.context(), true);
         run(restore, plan, batch, executor);
         reportSkipped(restore.context().keyspace().divergence());
         long offset = state.offset();
@@ -164,7 +164,7 @@ public final class Restorer {
         }
     }
 
-    private void run(DirectoryRestore restore, RestorePlan plan, CommandBatch batch, CommandExecutor executor)
+    private void run(DirectoryRestore restore, RestorePlan plan, CommittableBatch batch, CommandExecutor executor)
             throws IOException {
         AppliedState state = restore.context().keyspace().state();
         long from = state.offset();
@@ -225,7 +225,7 @@ public final class Restorer {
 
         Expiry(
                 DirectoryRestore restore,
-                CommandBatch batch,
+                CommittableBatch batch,
                 CommandExecutor executor,
                 Expiring expiring,
                 long momentMillis,

@@ -3,7 +3,7 @@ package io.cairn.server.command;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.wal.time.Clock;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +18,7 @@ class ElementScanTest {
         byte[][] args = Arrays.stream(words)
                 .map(word -> word.getBytes(StandardCharsets.US_ASCII))
                 .toArray(byte[][]::new);
-        return new Call(new CommandBatch(new EngineContext(Clock.SYSTEM), true), 0, args, null);
+        return new Call(new CommittableBatch(new EngineContext(Clock.SYSTEM), true), 0, args, null);
     }
 
     @ParameterizedTest

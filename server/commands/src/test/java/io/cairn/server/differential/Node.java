@@ -3,6 +3,7 @@ package io.cairn.server.differential;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.event.Announcements;
 import io.cairn.engine.keyspace.state.AppliedState;
@@ -53,7 +54,7 @@ public final class Node implements Subject {
     private final LongSupplier clock;
     private final Random random;
     private final Keyspace keyspace;
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private final Cursors cursors = new Cursors();
     private final EngineContext context;
     private final Wal wal;
@@ -90,8 +91,8 @@ public final class Node implements Subject {
         wal = Wal.open(FsDirectory.open(directory), options, clock, 0, () -> ID);
         keyspace = new Keyspace(store, wal, AppliedState.empty(wal.identity(), 16, 0, -1));
         context.keyspace(keyspace);
-        context.limits(Limits.DEFAULT.withStreamNodeMaxEntries(1));
-        batch = new CommandBatch(context, true);
+        context.configure(old -> old.withLimits(Limits.DEFAULT.withStreamNodeMaxEntries(1)));
+        batch = new CommittableBatch(context, true);
     }
 
     @Override
@@ -118,7 +119,7 @@ public final class Node implements Subject {
 
     /** Changes what CONFIG SET can. */
     void limits(Limits next) {
-        context.limits(next);
+        context.configure(old -> old.withLimits(next));
     }
 
     /** Makes everything so far visible to others. */
@@ -130,7 +131,7 @@ public final class Node implements Subject {
     public void announceTo(Announcements announcements) {
         batch.commit();
         context.announcements(announcements);
-        context.wantedEvents(-1);
+        context.configure(old -> old.withWantedEvents(-1));
     }
 
     /** Keys deleted because they were due. */
@@ -140,7 +141,7 @@ public final class Node implements Subject {
     }
 
     /** The batch, for looking at rows. */
-    public CommandBatch batch() {
+    public CommittableBatch batch() {
         batch.begin(clock.getAsLong());
         return batch;
     }
@@ -179,7 +180,7 @@ public final class Node implements Subject {
     }
 
     private Reply runUnit(Command command, byte[][] args) {
-        CommandBatch.Mark mark = batch.mark();
+        CommittableBatch.Mark mark = batch.mark();
         batch.beginUnit(command.is(Flag.WRITE));
         try {
             Call call = new Call(batch, db, args, cursors);

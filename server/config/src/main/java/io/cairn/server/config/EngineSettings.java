@@ -4,7 +4,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.EngineContext;
-import io.cairn.engine.maintenance.Evictor;
+import io.cairn.engine.maintenance.Eviction;
 import io.cairn.engine.maintenance.Scrubber;
 import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.UsageClock;
@@ -204,8 +204,10 @@ public final class EngineSettings {
     /** Applies the directives to the engine, now and whenever they change. */
     public void follow(Engine engine) {
         EngineContext context = engine.context();
-        configuration.follow(Directives.LAZY_EXPIRE, value -> context.lazyExpire(value.equals("yes")));
-        configuration.follow(Directives.IMPORT_MODE, value -> context.importMode(value.equals("yes")));
+        configuration.follow(
+                Directives.LAZY_EXPIRE, value -> context.configure(old -> old.withLazyExpire(value.equals("yes"))));
+        configuration.follow(
+                Directives.IMPORT_MODE, value -> context.configure(old -> old.withImportMode(value.equals("yes"))));
         long accessTableBytes = budget().poolBytes() / ACCESS_TABLE_SHARE;
         // A rollback could restore neither evicted keys nor a tolerated excess, so maxdisk applies only after CONFIG
         // SET.
@@ -258,7 +260,7 @@ public final class EngineSettings {
             Directives.STREAM_IDMP_DURATION,
             Directives.STREAM_IDMP_MAXSIZE
         }) {
-            configuration.follow(limit, value -> context.limits(limits()));
+            configuration.follow(limit, value -> context.configure(old -> old.withLimits(limits())));
         }
         for (Directive scrub : List.of(Directives.SCRUB_PERIOD, Directives.SCRUB_RATE)) {
             configuration.follow(
@@ -295,21 +297,21 @@ public final class EngineSettings {
 
     private void evict(Engine engine, long maxDiskBytes, long accessTableBytes) {
         String policy = configuration.text(Directives.MAXMEMORY_POLICY);
-        Evictor.Order order = switch (policy.substring(policy.indexOf('-') + 1)) {
-            case "lru", "lrm" -> Evictor.Order.LAST_USED;
-            case "lfu" -> Evictor.Order.LEAST_USED;
-            case "random" -> Evictor.Order.RANDOM;
-            case "ttl" -> Evictor.Order.SOONEST_EXPIRY;
-            default -> Evictor.Order.NONE;
+        Eviction.Order order = switch (policy.substring(policy.indexOf('-') + 1)) {
+            case "lru", "lrm" -> Eviction.Order.LAST_USED;
+            case "lfu" -> Eviction.Order.LEAST_USED;
+            case "random" -> Eviction.Order.RANDOM;
+            case "ttl" -> Eviction.Order.SOONEST_EXPIRY;
+            default -> Eviction.Order.NONE;
         };
         engine.context()
-                .usageForm(new UsageClock.Form(
-                        order == Evictor.Order.LEAST_USED,
+                .configure(old -> old.withUsageForm(new UsageClock.Form(
+                        order == Eviction.Order.LEAST_USED,
                         policy.endsWith("lrm"),
                         (int) number(Directives.LFU_LOG_FACTOR),
-                        (int) number(Directives.LFU_DECAY_TIME)));
-        engine.evictor()
-                .settings(new Evictor.Settings(
+                        (int) number(Directives.LFU_DECAY_TIME))));
+        engine.eviction()
+                .settings(new Eviction.Settings(
                         isInMemory() ? maxMemory() : number(Directives.MAXMEMORY),
                         order,
                         policy.startsWith("volatile"),

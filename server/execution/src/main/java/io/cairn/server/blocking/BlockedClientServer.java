@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.ack.Dependency;
 import io.cairn.engine.keyspace.batch.BatchNeeds;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.event.ChangeListener;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.rows.WouldBlockException;
@@ -45,12 +45,12 @@ public final class BlockedClientServer {
     private record Ready(int db, ByteBuffer key) {}
 
     private final Waiters waiters;
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private final Set<Ready> ready = new LinkedHashSet<>();
     private final List<Waiter> claimed = new ArrayList<>();
 
     /** Creates a server for the clients in {@code waiters} that works in {@code batch}. */
-    public BlockedClientServer(Waiters waiters, CommandBatch batch) {
+    public BlockedClientServer(Waiters waiters, CommittableBatch batch) {
         this.waiters = waiters;
         this.batch = batch;
         batch.serves();
@@ -79,7 +79,7 @@ public final class BlockedClientServer {
      * @throws WouldBlockException if that requires waiting; the caller must roll back to the mark and retry the command
      *     when the need can be met
      */
-    public boolean endUnit(CommandBatch.Mark since) {
+    public boolean endUnit(CommittableBatch.Mark since) {
         if (waiters.none()) {
             batch.endUnit();
             return false;
@@ -240,7 +240,7 @@ public final class BlockedClientServer {
             return Reply.error(CommittedOffset.NOREPLICAS);
         }
         command.eachKey(waiter.db(), waiter.args(), (each, db) -> batch.needs().require(db, each));
-        CommandBatch.Mark mark = batch.mark();
+        CommittableBatch.Mark mark = batch.mark();
         try {
             batch.beginUnit(command.is(Flag.WRITE));
             batch.mode().quiet(waiter.session().noTouch());

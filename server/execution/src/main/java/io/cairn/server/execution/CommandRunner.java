@@ -1,6 +1,7 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
@@ -55,7 +56,8 @@ public final class CommandRunner {
     private static Reply runImporting(Handler handler, Call call) {
         CommandBatch batch = call.batch();
         boolean before = batch.mode()
-                .importing(batch.context().importMode() && batch.context().primary());
+                .importing(batch.settings().importMode()
+                        && CommittableBatch.of(batch).context().primary());
         try {
             return handler.run(call);
         } finally {
@@ -78,9 +80,9 @@ public final class CommandRunner {
      *
      * @throws CommandException if the command fails; its changes are rolled back
      */
-    Reply runWithin(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
+    Reply runWithin(CommittableBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
         long start = Stopwatch.nanos();
-        CommandBatch.Mark mark = batch.mark();
+        CommittableBatch.Mark mark = batch.mark();
         boolean isMonitored = counters.isMonitored();
         try {
             if (isMonitored && MonitorFeed.isReportedFirst(entry)) {

@@ -36,7 +36,7 @@ final class MonitorFeed {
         if (entry.is(Flag.ADMIN) || entry.is(Flag.SKIP_MONITOR) && !isReportedFirst(entry)) {
             return;
         }
-        Instant now = batch.context().clock().wallInstant();
+        Instant now = batch.clock().wallInstant();
         StringBuilder line = new StringBuilder(64);
         String micros = Integer.toString(1_000_000 + now.getNano() / 1000);
         line.append(now.getEpochSecond()).append('.').append(micros, 1, micros.length());

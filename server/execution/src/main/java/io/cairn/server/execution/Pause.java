@@ -1,8 +1,9 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
-import io.cairn.engine.keyspace.state.WriteAdmission;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
+import io.cairn.engine.keyspace.state.WriteAdmission;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.CommandTable;
@@ -81,7 +82,7 @@ public final class Pause {
 
     /** Returns the condition that the command must wait for, or null. {@code batch} must be open. */
     public @Nullable Hold hold(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
-        WriteAdmission admission = batch.context().admission();
+        WriteAdmission admission = CommittableBatch.of(batch).context().admission();
         Writer writer = entry.is(Flag.PUBSUB) ? Writer.PUBLISHER : Writer.CLIENT;
         boolean onlyReads = entry.is(Flag.READONLY) && !entry.is(Flag.MAY_REPLICATE);
         boolean slow = !onlyReads && !admission.mayWrite(batch.mayWaitForDisk() ? Writer.POOLED_CLIENT : writer);

@@ -2,7 +2,7 @@ package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.batch.BatchNeeds;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.DryRun;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
@@ -130,7 +130,7 @@ final class PooledRun implements Recipient {
      */
     @Nullable
     Need run(Worker worker, boolean isDiskBusy) {
-        CommandBatch batch = worker.batch();
+        CommittableBatch batch = worker.batch();
         worker.answersOnly(this);
         try {
             batch.needs().grantHeap(answered == 0 ? heapBytes : 0);
@@ -226,8 +226,8 @@ final class PooledRun implements Recipient {
 
     private @Nullable Need tryNext(Worker worker, Request request) {
         CommandTable.Entry entry = request.entry();
-        CommandBatch batch = worker.batch();
-        long maxBytes = batch.context().maxHeapBytes();
+        CommittableBatch batch = worker.batch();
+        long maxBytes = batch.settings().maxHeapBytes();
         if (worker.requirements().runsOnce(session, entry) && batch.needs().givenBytes() < maxBytes) {
             return new BatchNeeds.Heap(maxBytes); // it cannot be retried
         }
@@ -274,7 +274,7 @@ final class PooledRun implements Recipient {
     }
 
     private @Nullable Need tryExclusive(Worker worker, Request request) {
-        CommandBatch batch = worker.batch();
+        CommittableBatch batch = worker.batch();
         worker.commit();
         @Nullable Reply[] reply = new Reply[1];
         @Nullable Need[] pause = new Need[1];
@@ -296,7 +296,7 @@ final class PooledRun implements Recipient {
         Need missing = pause[0];
         if (missing == null && reply[0] == null) {
             if (worker.need() instanceof BatchNeeds.Heap heap) {
-                missing = more(heap, batch.context().maxHeapBytes());
+                missing = more(heap, batch.settings().maxHeapBytes());
             } else if (worker.need() instanceof Need.Until later) {
                 missing = later;
             }

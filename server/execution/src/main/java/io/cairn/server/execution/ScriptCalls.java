@@ -2,7 +2,7 @@ package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.DryRun;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.rows.Need;
@@ -61,7 +61,7 @@ public final class ScriptCalls implements ScriptedCommands {
     }
 
     @Override
-    public Reply run(CommandBatch batch, Session session, byte[][] args, Set<Limit> limits) {
+    public Reply run(CommittableBatch batch, Session session, byte[][] args, Set<Limit> limits) {
         CommandTable.Entry entry = admit(batch, session, args, limits);
         if (entry.is(Flag.EXCLUSIVE)) {
             batch.needs().requireExclusive();
@@ -90,7 +90,7 @@ public final class ScriptCalls implements ScriptedCommands {
     }
 
     /** Runs a command, and on a pool thread names it if it misses, so that its rows can be loaded before the retry. */
-    private Reply runRetryable(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
+    private Reply runRetryable(CommittableBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
         try {
             return calls.runWithin(batch, session, entry, args);
         } catch (WouldBlockException e) {
@@ -102,8 +102,8 @@ public final class ScriptCalls implements ScriptedCommands {
     }
 
     /** Rolls back only this command if it aborts the script, because the earlier ones will be committed. */
-    private Reply runContained(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
-        CommandBatch.Mark mark = batch.mark();
+    private Reply runContained(CommittableBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
+        CommittableBatch.Mark mark = batch.mark();
         try {
             return calls.runWithin(batch, session, entry, args);
         } catch (StorageException e) {
@@ -115,7 +115,7 @@ public final class ScriptCalls implements ScriptedCommands {
     }
 
     /** Looks up the command and checks that the script may call it. A rejection is counted as for a client command. */
-    private CommandTable.Entry admit(CommandBatch batch, Session session, byte[][] args, Set<Limit> limits) {
+    private CommandTable.Entry admit(CommittableBatch batch, Session session, byte[][] args, Set<Limit> limits) {
         CommandTable.Entry found = table.get().find(args);
         try {
             CommandTable.Entry entry = known(found, args);
@@ -134,7 +134,7 @@ public final class ScriptCalls implements ScriptedCommands {
         }
     }
 
-    private static void lockKeys(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
+    private static void lockKeys(CommittableBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
         int only = entry.onlyKey();
         if (only > 0 && only < args.length) {
             batch.needs().require(session.db(), args[only]);
@@ -160,7 +160,7 @@ public final class ScriptCalls implements ScriptedCommands {
     }
 
     private void refuseForbidden(
-            CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, Set<Limit> limits) {
+            CommittableBatch batch, Session session, CommandTable.Entry entry, byte[][] args, Set<Limit> limits) {
         if (entry.is(Flag.NOSCRIPT)) {
             throw new CommandException("ERR This Redis command is not allowed from script");
         }

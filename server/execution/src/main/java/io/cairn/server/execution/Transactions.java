@@ -2,6 +2,7 @@ package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.Outcome;
 import io.cairn.engine.rows.StorageException;
@@ -204,7 +205,7 @@ public final class Transactions {
         }
         Account account = session.account();
         try {
-            return outcome(call.batch(), session);
+            return outcome(CommittableBatch.of(call.batch()), session);
         } catch (RuntimeException e) { // the transaction is rolled back and may be retried
             session.login(account);
             session.db(call.db());
@@ -214,7 +215,7 @@ public final class Transactions {
         }
     }
 
-    private Reply outcome(CommandBatch batch, Session session) {
+    private Reply outcome(CommittableBatch batch, Session session) {
         Transaction transaction = session.transaction();
         if (transaction.isAborted()) {
             return Reply.error("EXECABORT Transaction discarded because of previous errors.");
@@ -244,7 +245,7 @@ public final class Transactions {
         return replies.all();
     }
 
-    private Reply runOrAbort(CommandBatch batch, Session session, Transaction.Queued queued) {
+    private Reply runOrAbort(CommittableBatch batch, Session session, Transaction.Queued queued) {
         try {
             return run(batch, session, queued);
         } catch (CommandException e) {
@@ -254,12 +255,12 @@ public final class Transactions {
 
     /** Runs a command and turns any failure into its reply, so that the earlier commands are still committed. */
     private void runContained(
-            CommandBatch batch,
+            CommittableBatch batch,
             Session session,
             Transaction.Queued queued,
             TransactionReplies replies,
             Supplier<Reply> command) {
-        CommandBatch.Mark mark = batch.mark();
+        CommittableBatch.Mark mark = batch.mark();
         try {
             Reply reply = command.get();
             if (TransactionReplies.isStatus(reply)) {
@@ -276,7 +277,7 @@ public final class Transactions {
         batch.release(mark);
     }
 
-    private Reply run(CommandBatch batch, Session session, Transaction.Queued queued) {
+    private Reply run(CommittableBatch batch, Session session, Transaction.Queued queued) {
         Denial denial = policy.denies(session, queued.entry(), queued.args());
         if (denial != null) {
             return Reply.error(denial.deniedAtExec());

@@ -4,7 +4,7 @@ import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.ack.Dependency;
 import io.cairn.engine.keyspace.batch.BatchNeeds;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.OutcomeUnknownException;
@@ -34,7 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs client commands on one thread, an event loop or a pool thread, and commits its {@link CommandBatch}.
+ * Runs client commands on one thread, an event loop or a pool thread, and commits its {@link CommittableBatch}.
  *
  * <p>{@link #run} locks the keys of a command, checks for a pause, and calls the {@link Handler}. It either returns a
  * reply, or rolls the command back, in which case {@link #need} returns what is missing:
@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * command may also commit by itself (MIGRATE, or an exclusive command), which changes the batch's cycle.
  *
  * <p>The next steps in the request path are the command's handler (for SET, in {@code StringValueCommands}) and
- * {@link CommandBatch}, which collects the changes.
+ * {@link CommittableBatch}, which collects the changes.
  *
  * <p><i>Confined to its thread.</i>
  */
@@ -73,7 +73,7 @@ public final class Worker implements Committer {
             "READONLY You can't read from a replica with linearizable-reads. Send READONLY to accept stale data.";
     private static final long YOUNG_NANOS = 200_000;
 
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private final Counters counters;
     private final CommandRecorder accounts;
     private final Transactions transactions;
@@ -92,7 +92,7 @@ public final class Worker implements Committer {
 
     /** Creates a worker that runs commands in {@code batch} and counts them in {@code commandCounters}. */
     public Worker(
-            CommandBatch batch,
+            CommittableBatch batch,
             Counters counters,
             CommandCounters commandCounters,
             Transactions transactions,
@@ -115,7 +115,7 @@ public final class Worker implements Committer {
     }
 
     /** The worker's batch. */
-    public CommandBatch batch() {
+    public CommittableBatch batch() {
         return batch;
     }
 
@@ -254,7 +254,7 @@ public final class Worker implements Committer {
         author = isAuthor(session, entry, args) ? session : null;
         long start = Stopwatch.nanos();
         long cycle = batch.cycle();
-        CommandBatch.Mark mark = batch.mark();
+        CommittableBatch.Mark mark = batch.mark();
         int eventsBefore = batch.events().size();
         int db = session.db();
         boolean ends = requirements.isExec(entry) && session.transaction().isOpen();

@@ -1,6 +1,6 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.rows.ElasticPool;
 import java.util.EnumMap;
@@ -66,7 +66,7 @@ final class WorkerPool implements AutoCloseable {
     private final EngineContext context;
 
     /** Creates the lanes, whose threads start on demand; {@code workers} creates the worker for a batch. */
-    WorkerPool(EngineContext context, Function<CommandBatch, Worker> workers) {
+    WorkerPool(EngineContext context, Function<CommittableBatch, Worker> workers) {
         this.context = context;
         for (Lane lane : Lane.values()) {
             pools.put(
@@ -74,7 +74,7 @@ final class WorkerPool implements AutoCloseable {
                     new ElasticPool<>(
                             lane.threads,
                             Worker.STACK_BYTES,
-                            () -> runner(lane, workers.apply(new CommandBatch(context, true)))));
+                            () -> runner(lane, workers.apply(new CommittableBatch(context, true)))));
         }
     }
 

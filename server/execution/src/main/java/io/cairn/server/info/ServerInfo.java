@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.WholeDatabases;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.session.ClientConnection;
 import io.cairn.server.session.Session;
@@ -305,10 +306,10 @@ public final class ServerInfo {
     public InfoSection rows() {
         return new InfoSection("Rows", false, fields -> {
             Keyspace keyspace = context.keyspace();
-            fields.add("rows_durable", keyspace.store().durable() ? 1 : 0);
+            fields.add("rows_durable", keyspace.store() instanceof DiskStore ? 1 : 0);
             Map<String, Long> stats = keyspace.store().stats();
             stats.forEach((name, value) -> fields.add("rows_" + name, value));
-            if (keyspace.store().durable()) {
+            if (keyspace.store() instanceof DiskStore) {
                 long compressed = stats.getOrDefault("compressed_bytes", 0L);
                 double ratio = compressed == 0 ? 1 : (double) stats.getOrDefault("uncompressed_bytes", 0L) / compressed;
                 fields.add("rows_compression_ratio", InfoValues.decimal(ratio, 2));

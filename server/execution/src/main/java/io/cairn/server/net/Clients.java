@@ -1,6 +1,6 @@
 package io.cairn.server.net;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.server.acl.Account;
 import io.cairn.server.session.Session;
 import java.util.List;
@@ -42,7 +42,7 @@ public interface Clients {
     }
 
     /** Evicts or expires keys in an open, empty batch, which the caller then commits. */
-    default void freeMemory(CommandBatch batch) {
+    default void freeMemory(CommittableBatch batch) {
         throw new IllegalStateException("no memory limit is set");
     }
 

@@ -1,7 +1,7 @@
 package io.cairn.server.net;
 
 import io.cairn.engine.keyspace.ack.CommittedOffset;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.command.CommandTable;
@@ -110,7 +110,7 @@ final class Loop {
         this.replicaWait = new ReplicaWait(committed(), services.counters(), eventLoop);
         this.gate = new ReplyGate(services.durability(), replicaWait, eventLoop);
         this.messages = new PushDelivery(this, gate, fullPushQueues);
-        this.worker = services.worker(new CommandBatch(services.context(), false));
+        this.worker = services.worker(new CommittableBatch(services.context(), false));
         this.fetching = new RequestFetch(services.context());
         eventLoop.execute(worker::begin);
     }
@@ -272,7 +272,7 @@ final class Loop {
 
     /** Opens the batch for the next command, unless it is open already. */
     void beginBatch() {
-        CommandBatch batch = worker.batch();
+        CommittableBatch batch = worker.batch();
         if (turnCommands++ == 0 || !batch.isOpen()) {
             batchMillis = clock.monotonicMillis();
         }
@@ -314,7 +314,7 @@ final class Loop {
         return services.counters().isMonitored()
                 || entry.is(Flag.MAY_REPLICATE)
                 || worker.requirements().isExec(entry)
-                || entry.is(Flag.WRITE) && services.context().wantedEvents() != 0;
+                || entry.is(Flag.WRITE) && services.context().settings().wantedEvents() != 0;
     }
 
     /**

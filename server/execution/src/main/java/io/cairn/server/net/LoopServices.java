@@ -1,6 +1,6 @@
 package io.cairn.server.net;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.server.blocking.Waiters;
 import io.cairn.server.command.CommandTable;
@@ -33,7 +33,7 @@ public record LoopServices(
         Sessions sessions,
         Clients clients,
         HeapBudget heapBudget) {
-    Worker worker(CommandBatch batch) {
+    Worker worker(CommittableBatch batch) {
         return new Worker(batch, counters, counters.newThread(table.all().size()), transactions, waiters, pause);
     }
 }

@@ -3,6 +3,7 @@ package io.cairn.server.script;
 import io.cairn.engine.entry.FunctionLibrary;
 import io.cairn.engine.keyspace.ack.Dependency;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.types.Libraries;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;
@@ -57,7 +58,7 @@ final class Functions implements FunctionEngine {
 
     private State state(CommandBatch batch) {
         State now = state;
-        long changes = batch.context().systemChanges();
+        long changes = CommittableBatch.of(batch).context().systemChanges();
         if (now.changes() != changes) {
             now = read(batch);
             state = now;
@@ -83,7 +84,7 @@ final class Functions implements FunctionEngine {
 
     private State read(CommandBatch batch) {
         Map<String, Function> found = new HashMap<>();
-        long changes = batch.context().systemChanges();
+        long changes = CommittableBatch.of(batch).context().systemChanges();
         Collection<FunctionLibrary> libraries = Libraries.all(batch);
         retain(libraries.stream());
         long textBytes = 0;

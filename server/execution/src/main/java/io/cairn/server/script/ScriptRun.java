@@ -1,6 +1,6 @@
 package io.cairn.server.script;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
@@ -53,7 +53,7 @@ final class ScriptRun {
     private final Kind kind;
     private final String name;
     private final Call of;
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private final Session session;
     private final ScriptedCommands commands;
     private final LongSupplier busyMillis;
@@ -77,7 +77,7 @@ final class ScriptRun {
         this.kind = kind;
         this.name = name;
         this.of = of;
-        this.batch = of.batch();
+        this.batch = CommittableBatch.of(of.batch());
         this.session = Session.of(of);
         this.commands = commands;
         this.limits = limits;

@@ -1,6 +1,6 @@
 package io.cairn.server.script;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
 import java.util.Set;
@@ -35,7 +35,7 @@ public interface ScriptedCommands {
      * @throws io.cairn.engine.rows.WouldBlockException if the script must be rolled back and retried
      * @throws io.cairn.engine.rows.StorageException if the script must be aborted
      */
-    Reply run(CommandBatch batch, Session session, byte[][] args, Set<Limit> limits);
+    Reply run(CommittableBatch batch, Session session, byte[][] args, Set<Limit> limits);
 
     /**
      * Whether the client may make a call.

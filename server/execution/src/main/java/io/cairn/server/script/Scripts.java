@@ -1,6 +1,7 @@
 package io.cairn.server.script;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.Call;
@@ -174,7 +175,7 @@ public final class Scripts {
         boolean mayNotWrite = readOnly || flags.has(ScriptFlags.Flag.NO_WRITES);
         if (!mayNotWrite
                 && !batch.mayWaitForDisk()
-                && batch.context().admission().isPaused()) {
+                && CommittableBatch.of(batch).context().admission().isPaused()) {
             throw WouldBlockException.INSTANCE; // the function was unknown at the time of the pause check
         }
         Set<ScriptedCommands.Limit> limits = EnumSet.noneOf(ScriptedCommands.Limit.class);

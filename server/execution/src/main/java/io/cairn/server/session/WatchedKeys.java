@@ -3,6 +3,7 @@ package io.cairn.server.session;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.event.Watches;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
@@ -107,7 +108,10 @@ public final class WatchedKeys {
             return false;
         }
         if (current.modified) {
-            if (batch.context().committed().hasPending()) { // the abort reveals the write, so it waits like a read
+            if (CommittableBatch.of(batch)
+                    .context()
+                    .committed()
+                    .hasPending()) { // the abort reveals the write, so it waits like a read
                 keys.keySet().forEach(name -> batch.readStored(name.db(), name.array()));
             }
             return true;

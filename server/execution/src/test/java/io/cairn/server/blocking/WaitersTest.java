@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.server.acl.Account;
 import io.cairn.server.command.BlockRequest;
@@ -38,7 +38,7 @@ final class WaitersTest {
     private static final byte[][] KEYS = {{'a'}, {'b'}, {'c'}};
 
     private final Waiters waiters = new Waiters();
-    private final CommandBatch batch = new CommandBatch(new EngineContext(Clock.SYSTEM), true);
+    private final CommittableBatch batch = new CommittableBatch(new EngineContext(Clock.SYSTEM), true);
 
     /** A client whose answers are counted. */
     private final class Client {

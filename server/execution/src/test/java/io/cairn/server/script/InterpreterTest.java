@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.acl.Account;
@@ -39,7 +39,7 @@ class InterpreterTest {
     /** One command, whatever it is called. */
     private record OneCommand(Supplier<Reply> command) implements ScriptedCommands {
         @Override
-        public Reply run(CommandBatch batch, Session session, byte[][] args, Set<Limit> limits) {
+        public Reply run(CommittableBatch batch, Session session, byte[][] args, Set<Limit> limits) {
             return command.get();
         }
 
@@ -65,14 +65,15 @@ class InterpreterTest {
             boolean mayWait,
             List<byte[]> keys,
             List<byte[]> args) {
-        return run(interpreter, text, command, new CommandBatch(new EngineContext(Clock.SYSTEM), mayWait), keys, args);
+        return run(
+                interpreter, text, command, new CommittableBatch(new EngineContext(Clock.SYSTEM), mayWait), keys, args);
     }
 
     private static Reply run(
             Interpreter interpreter,
             String text,
             Supplier<Reply> command,
-            CommandBatch batch,
+            CommittableBatch batch,
             List<byte[]> keys,
             List<byte[]> args) {
         Script script = Script.of(text.getBytes(StandardCharsets.UTF_8), batch.mayWaitForDisk());
@@ -98,7 +99,7 @@ class InterpreterTest {
     /** Redis before 7.0 seeded every script with 0, so that its append-only file could contain the script itself. */
     @Test
     void replayedScriptGetsItsOriginalRandomNumbers() {
-        CommandBatch batch = new CommandBatch(new EngineContext(Clock.SYSTEM), true);
+        CommittableBatch batch = new CommittableBatch(new EngineContext(Clock.SYSTEM), true);
         batch.mode().streaming(true);
         String script = "local first = math.random() math.randomseed(0) return first == math.random()";
         Interpreter interpreter = new Interpreter(new CompiledLibraries(), false);

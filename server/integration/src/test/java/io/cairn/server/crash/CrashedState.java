@@ -6,7 +6,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.Limits;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
@@ -93,7 +93,7 @@ record CrashedState(Map<String, String> values, WalIdentity identity, long offse
     /** Recovers and checks the directory, which must be a copy or no longer needed. */
     static CrashedState of(Path directory, boolean memory) throws IOException {
         try (Engine engine = open(directory, memory)) {
-            engine.context().limits(LIMITS);
+            engine.context().configure(old -> old.withLimits(LIMITS));
             Contents live = recovered(engine);
             assertEquals(List.of(), live.faults(), "faults of the recovered store");
             Contents replayed = replayed(engine);
@@ -131,8 +131,8 @@ record CrashedState(Map<String, String> values, WalIdentity identity, long offse
                 AppliedState.empty(engine.identity(), engine.options().databases(), 0, -1));
         EngineContext context = new EngineContext(Clock.SYSTEM);
         context.keyspace(keyspace);
-        context.limits(LIMITS);
-        new CommandApplier(new CommandBatch(context, true), executor(), (offset, isSynced) -> {}, 0, -1)
+        context.configure(old -> old.withLimits(LIMITS));
+        new CommandApplier(new CommittableBatch(context, true), executor(), (offset, isSynced) -> {}, 0, -1)
                 .apply(bytes.flip(), System.currentTimeMillis());
         assertEquals(0, bytes.remaining(), "log ends at the end of a command");
         assertEquals(engine.offset(), keyspace.state().offset(), "offset of the replayed log");

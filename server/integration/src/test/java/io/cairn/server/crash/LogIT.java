@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.inspect.LoggedCommand;
 import io.cairn.engine.inspect.WalFollower;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.server.cli.Cairn;
 import io.cairn.server.tool.Console;
 import io.cairn.testing.peer.Await;
@@ -176,7 +176,7 @@ class LogIT {
     void printsRemovalOfSlotsForEveryKey() throws IOException {
         Path data = path.resolve("data");
         try (RunningServer server = RunningServer.start("--dir", data.toString())) {
-            CommandBatch batch = new CommandBatch(server.context(), true);
+            CommittableBatch batch = new CommittableBatch(server.context(), true);
             batch.begin();
             for (String command : List.of("TRIMSLOTS RANGES 1 0 9", "CLUSTER FLUSHSLOT 7", "CLUSTER SYNCSLOTS ACK")) {
                 batch.effect(

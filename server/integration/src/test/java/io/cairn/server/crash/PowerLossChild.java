@@ -8,7 +8,7 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.LostWrites;
 import io.cairn.engine.directory.Staging;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
@@ -103,7 +103,7 @@ final class PowerLossChild {
     }
 
     private void set(String key, int bytes) throws IOException {
-        CommandBatch batch = new CommandBatch(engine.context(), true);
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
         new SimpleCommands().run(batch, 0, 0, "SET", key, "v".repeat(bytes));
         batch.commit();
         wal().sync();

@@ -164,7 +164,7 @@ final class MaxDiskIT {
             server.context().keyspace().store().flush();
             cache.set("maxdisk", LIMIT);
             assertTrue(cache.awaitSize() > 4 * LIMIT);
-            long files = server.context().keyspace().store().fileBytes();
+            long files = server.context().keyspace().diskStore().fileBytes();
             assertEquals(1, (double) cache.number("used_disk_dataset") / files, 0.2);
             assertEquals(1000, cache.keys());
         }

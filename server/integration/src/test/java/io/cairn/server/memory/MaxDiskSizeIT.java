@@ -101,7 +101,7 @@ final class MaxDiskSizeIT {
             writeAllTypes(first.client());
             long size = first.settledSize(primary);
             primary.context().keyspace().store().flush();
-            primary.context().keyspace().store().compact();
+            primary.context().keyspace().diskStore().compact();
             first.recount();
             assertEquals(1, (double) first.settledSize(primary) / size, 0.001);
 
@@ -116,7 +116,8 @@ final class MaxDiskSizeIT {
             awaitInSync(first.client(), second.client());
             assertEquals(1, first.number("sync_full"));
             assertEquals(1, (double) second.settledSize(replica) / size, 0.05);
-            assertEquals(1, (double) size / replica.context().keyspace().store().fileBytes(), 0.15);
+            assertEquals(
+                    1, (double) size / replica.context().keyspace().diskStore().fileBytes(), 0.15);
 
             second.client().succeed("REPLICAOF", "NO", "ONE");
             second.awaitSize();

@@ -141,11 +141,6 @@ final class FailedCommitIT {
         }
 
         @Override
-        public boolean durable() {
-            return rows.durable();
-        }
-
-        @Override
         public Map<String, Long> stats() {
             return rows.stats();
         }

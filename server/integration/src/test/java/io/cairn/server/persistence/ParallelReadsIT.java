@@ -7,7 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
@@ -108,7 +108,7 @@ final class ParallelReadsIT {
 
     @Test
     void readsFromDiskWithoutTheKeysLock() throws IOException {
-        CommandBatch probe = new CommandBatch(server.context(), true);
+        CommittableBatch probe = new CommittableBatch(server.context(), true);
         List<List<String>> cases = List.of(
                 List.of("HGET hash m1"),
                 List.of("HINCRBY hash m2 1"),
@@ -139,7 +139,7 @@ final class ParallelReadsIT {
         assertEquals("14", client.text("HGET", "hash", "m13"));
     }
 
-    private static synchronized List<String> lockedKeys(CommandBatch probe) {
+    private static synchronized List<String> lockedKeys(CommittableBatch probe) {
         probe.begin();
         try {
             return List.of("hash", "zset", "set").stream()

@@ -6,7 +6,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.ack.Dependency;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
@@ -90,7 +90,7 @@ final class KeyMigration {
     private final EngineContext context;
     private final MigrateTargets targets;
     private final Call call;
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private final MigrateRequest request;
     private final boolean within;
     private final boolean inCluster;
@@ -106,7 +106,7 @@ final class KeyMigration {
         this.context = context;
         this.targets = targets;
         this.call = call;
-        this.batch = call.batch();
+        this.batch = CommittableBatch.of(call.batch());
         this.request = request;
         this.within = within;
         this.inCluster = batch.context().keyspace().state().hasSlots();
@@ -153,7 +153,7 @@ final class KeyMigration {
 
     /** Deletes the keys and rolls back, so that a batch without heap for that fails before anything is sent. */
     private void reserveDeletions() {
-        CommandBatch.Mark mark = batch.mark();
+        CommittableBatch.Mark mark = batch.mark();
         items.forEach(item -> batch.set(call.db(), item.key, null));
         batch.rollback(mark);
         batch.release(mark);

@@ -2,7 +2,7 @@ package io.cairn.server.persistence;
 
 import io.cairn.engine.directory.InitialData;
 import io.cairn.engine.entry.EntrySink;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.offline.LoadSteps;
 import io.cairn.engine.replay.CommandApplier;
 import io.cairn.engine.replay.CommandExecutor;
@@ -253,7 +253,7 @@ public final class FileLoad implements InitialData {
     // ---- commands
 
     @Override
-    public void run(CommandBatch batch, Runnable collect) throws IOException {
+    public void run(CommittableBatch batch, Runnable collect) throws IOException {
         if (commandsFrom == totalBytes) {
             return;
         }
@@ -271,7 +271,7 @@ public final class FileLoad implements InitialData {
         }
     }
 
-    private void runAll(CommandBatch batch, Runnable collect) throws IOException {
+    private void runAll(CommittableBatch batch, Runnable collect) throws IOException {
         batch.commit(); // The stream applier begins its own batch.
         rememberScripts(batch);
         for (int i = 0; i < files.size(); i++) {
@@ -289,7 +289,7 @@ public final class FileLoad implements InitialData {
     /**
      * Reloads the scripts from commands that an earlier attempt executed, because later commands may call them by SHA1.
      */
-    private void rememberScripts(CommandBatch batch) throws IOException {
+    private void rememberScripts(CommittableBatch batch) throws IOException {
         long before = 0;
         for (int i = 0; firstCommandsFrom >= 0 && before < commandsFrom; i++) {
             long bytes = Files.size(files.get(i));
@@ -308,7 +308,7 @@ public final class FileLoad implements InitialData {
         }
     }
 
-    private void rememberScript(CommandBatch batch, byte[][] args) {
+    private void rememberScript(CommittableBatch batch, byte[][] args) {
         boolean isCall = args.length > 2 && isWord(args, args.length, "eval");
         if (isCall || isWord(args, 3, "script") && text(args[1]).equalsIgnoreCase("load")) {
             batch.begin();
@@ -317,7 +317,7 @@ public final class FileLoad implements InitialData {
         }
     }
 
-    private void run(CommandBatch batch, Runnable collect, int number, CommandReader reader, int db)
+    private void run(CommittableBatch batch, Runnable collect, int number, CommandReader reader, int db)
             throws IOException {
         Path file = files.get(number);
         boolean isLast = number == files.size() - 1;
@@ -332,9 +332,7 @@ public final class FileLoad implements InitialData {
                 }
                 try {
                     applier.take(
-                            args,
-                            bytesBefore + reader.position(),
-                            batch.context().clock().wallMillis());
+                            args, bytesBefore + reader.position(), batch.clock().wallMillis());
                 } catch (UnitFailedException e) {
                     failed(file, reader.place(e.position() - bytesBefore), e);
                     applier = applier(batch, reader, applier.db());
@@ -350,13 +348,13 @@ public final class FileLoad implements InitialData {
             if (applier.isWithinUnit()) {
                 leaveOut(file, whole, bytes, isLast);
             }
-            applier.commit(batch.context().clock().wallMillis());
+            applier.commit(batch.clock().wallMillis());
         } catch (TruncatedInputException e) {
             if (TornEnd.isFollowed(file, begun)) {
                 throw corrupt(file, reader.place(begun), "an incomplete command is followed by other commands", e);
             }
             leaveOut(file, whole, bytes, isLast);
-            applier.commit(batch.context().clock().wallMillis());
+            applier.commit(batch.clock().wallMillis());
         } catch (ProtocolException e) {
             throw corrupt(file, reader.place(begun), String.valueOf(e.getMessage()), e);
         } finally {
@@ -364,7 +362,7 @@ public final class FileLoad implements InitialData {
         }
     }
 
-    private CommandApplier applier(CommandBatch batch, CommandReader reader, int db) {
+    private CommandApplier applier(CommittableBatch batch, CommandReader reader, int db) {
         return new CommandApplier(batch, executor, (offset, isSynced) -> {}, bytesBefore + reader.position(), db);
     }
 

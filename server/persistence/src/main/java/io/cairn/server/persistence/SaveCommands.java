@@ -1,6 +1,7 @@
 package io.cairn.server.persistence;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
@@ -107,7 +108,7 @@ public final class SaveCommands implements AutoCloseable {
     }
 
     private Reply save(Call call) {
-        call.batch().commit(); // The save must not block other batches.
+        CommittableBatch.of(call.batch()).commit(); // The save must not block other batches.
         if (!idle.tryAcquire()) {
             throw alreadyInProgress();
         }

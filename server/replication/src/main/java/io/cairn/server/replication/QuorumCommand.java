@@ -1,5 +1,6 @@
 package io.cairn.server.replication;
 
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.replication.Replication;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
@@ -35,7 +36,7 @@ final class QuorumCommand {
             if (replication.voter().state().group() == null) {
                 throw new CommandException("ERR This node is in no quorum group");
             }
-            call.batch().runUnlocked(replication::settle);
+            CommittableBatch.of(call.batch()).runUnlocked(replication::settle);
             replication.leaveGroupAndResume();
         } else {
             throw CommandException.syntax();

@@ -1,7 +1,7 @@
 package io.cairn.server.replication;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.replication.Failover;
 import io.cairn.replication.QuorumSettings;
@@ -102,7 +102,7 @@ public final class ReplicationService implements AutoCloseable {
                 new LinkContext(
                         engine,
                         executor,
-                        new CommandBatch(engine.context(), true),
+                        new CommittableBatch(engine.context(), true),
                         network,
                         snapshots,
                         this::settings,

@@ -1,6 +1,7 @@
 package io.cairn.server.replication;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.replication.Replication;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.replica.ReplicaLink;
@@ -59,7 +60,7 @@ final class RoleCommands {
             }
             // What is logged is applied first, beside the others, not while they wait; in a transaction that has
             // changed something that is too late.
-            call.batch().runUnlocked(replication::settle);
+            CommittableBatch.of(call.batch()).runUnlocked(replication::settle);
             replication.promote();
             return Reply.OK;
         }

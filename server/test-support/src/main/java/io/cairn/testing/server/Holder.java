@@ -2,7 +2,7 @@ package io.cairn.testing.server;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -11,11 +11,11 @@ import java.nio.charset.StandardCharsets;
  * <p><i>Confined to the test's thread.</i>
  */
 public final class Holder implements AutoCloseable {
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
 
     /** Takes the key at once: no other batch may have it. */
     public Holder(RunningServer server, String key) {
-        batch = new CommandBatch(server.context(), true);
+        batch = new CommittableBatch(server.context(), true);
         batch.begin(System.currentTimeMillis());
         assertTrue(batch.tryLock(0, key.getBytes(StandardCharsets.US_ASCII)));
     }

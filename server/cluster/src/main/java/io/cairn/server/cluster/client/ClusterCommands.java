@@ -13,6 +13,7 @@ import static io.cairn.server.command.Flag.STALE;
 import static io.cairn.server.command.Flag.WHOLE_KEYSPACE;
 
 import io.cairn.engine.keyspace.KeySlot;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.KeyWalk;
 import io.cairn.engine.keyspace.batch.WholeDatabases;
 import io.cairn.server.cluster.ClusterControl;
@@ -363,13 +364,13 @@ public final class ClusterCommands {
      * keys on the target.
      */
     private Reply migrate(Call call, int slot, String node) {
-        if (call.batch().isOpen()) {
+        if (CommittableBatch.of(call.batch()).isOpen()) {
             call.batch().needs().requireExclusive(); // Inside a transaction, other batches may be waiting for this one.
             return ok(control -> control.migrate(slot, node));
         }
         control().migrate(slot, node);
         long busyMillis = node().configuration().number(Directives.LUA_LIMIT);
-        if (!call.batch().context().awaitBatches(Math.max(MIN_AWAITED_MILLIS, busyMillis))) {
+        if (!CommittableBatch.of(call.batch()).context().awaitBatches(Math.max(MIN_AWAITED_MILLIS, busyMillis))) {
             throw new CommandException(BUSY);
         }
         return Reply.OK;

@@ -1,6 +1,6 @@
 package io.cairn.server.cluster.client;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.server.cluster.SlotData;
 import io.cairn.server.cluster.Topology;
@@ -22,13 +22,13 @@ public final class KeyspaceSlots implements SlotData {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final EngineContext context;
-    private final CommandBatch batch; // Its monitor guards itself and the following field.
+    private final CommittableBatch batch; // Its monitor guards itself and the following field.
     private final KeyDeletion deletion;
 
     /** Creates a view of the engine's keyspace. */
     public KeyspaceSlots(EngineContext context) {
         this.context = context;
-        this.batch = new CommandBatch(context, true);
+        this.batch = new CommittableBatch(context, true);
         this.deletion = new KeyDeletion(context);
     }
 

@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.cluster.ClusterControl;
@@ -186,7 +187,11 @@ public final class SlotRouter implements ClusterRouting {
                 && now.isHeld(slot)
                 && (writes.getAsBoolean()
                         || !ofChannels
-                                && keys.batch.context().committed().probes().isActive())) {
+                                && CommittableBatch.of(keys.batch)
+                                        .context()
+                                        .committed()
+                                        .probes()
+                                        .isActive())) {
             throw new WouldBlockException((Need.Until) () -> !control.topology().isHeld(slot));
         }
         return isHere ? null : endpoints.redirection("MOVED", keys.slot, owner, session);
@@ -199,7 +204,8 @@ public final class SlotRouter implements ClusterRouting {
      */
     private void persistMigrations(Keys keys) {
         if (keys.check != ExistenceCheck.NOT && !control.areOpenSlotsReplicated()) {
-            CommittedOffset committed = keys.batch.context().committed();
+            CommittedOffset committed =
+                    CommittableBatch.of(keys.batch).context().committed();
             if (committed.lacksReplicas()) {
                 throw new CommandException(UNREPLICATED);
             }

@@ -3,7 +3,7 @@ package io.cairn.server.cluster.client;
 import static io.cairn.server.command.Flag.ADMIN;
 import static io.cairn.server.command.TextBytes.ascii;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterNode;
@@ -56,7 +56,7 @@ public final class Succession {
      * Names the replica with the highest offset as the successor, and a corrupt one only as the last resort. Returns false
      * if no replica is eligible.
      */
-    public static boolean name(ClusterControl control, List<ReplicaFeed> feeds, CommandBatch batch) {
+    public static boolean name(ClusterControl control, List<ReplicaFeed> feeds, CommittableBatch batch) {
         Map<String, Liveness> liveness = control.liveness();
         String myself = control.topology().myself().id();
         Optional<ClusterNode> next = control.topology().nodes().stream()

@@ -1,6 +1,6 @@
 package io.cairn.server.cluster.moves;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
@@ -16,12 +16,12 @@ final class ImportEnd {
     private static final int TURNS = 6; // About 50 ms.
 
     private final EngineContext context;
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private final KeyDeletion deletion;
 
     ImportEnd(EngineContext context) {
         this.context = context;
-        this.batch = new CommandBatch(context, true);
+        this.batch = new CommittableBatch(context, true);
         this.deletion = new KeyDeletion(context);
     }
 

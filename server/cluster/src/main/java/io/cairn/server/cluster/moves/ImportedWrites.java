@@ -2,7 +2,7 @@ package io.cairn.server.cluster.moves;
 
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.replay.CommandExecutor;
@@ -35,7 +35,7 @@ final class ImportedWrites {
     private final CommandExecutor executor;
     private final Supplier<CommandTable> table;
     private final BooleanSupplier ends;
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private int commands;
 
     /**
@@ -49,7 +49,7 @@ final class ImportedWrites {
         this.executor = executor;
         this.table = table;
         this.ends = ends;
-        this.batch = new CommandBatch(context, true);
+        this.batch = new CommittableBatch(context, true);
         batch.mode().streaming(true);
     }
 

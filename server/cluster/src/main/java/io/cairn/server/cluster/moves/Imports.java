@@ -2,6 +2,7 @@ package io.cairn.server.cluster.moves;
 
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.Outcome;
 import io.cairn.engine.replay.CommandExecutor;
@@ -150,7 +151,7 @@ public final class Imports implements AutoCloseable {
                         "Slot " + slot + " still holds keys from before, try again"));
         require(moves.begin(move) < 0, "Slot is already being imported on the target by a different migration");
         batch.whole().importing(name, slots);
-        batch.logOutOfBand(call.args());
+        CommittableBatch.of(batch).logOutOfBand(call.args());
         open(call, move);
     }
 

@@ -1,6 +1,6 @@
 package io.cairn.server.cluster.moves;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.KeyWalk;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
@@ -24,7 +24,7 @@ public final class KeyDeletion {
     private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
 
     private final EngineContext context;
-    private final CommandBatch batch;
+    private final CommittableBatch batch;
     private int begun = -1; // The slot whose deletion is in progress.
 
     /** The last key visited. Seeking from the start of the slot each time would scan ever more tombstones. */
@@ -33,7 +33,7 @@ public final class KeyDeletion {
     /** Creates a deletion for the engine's keyspace. */
     public KeyDeletion(EngineContext context) {
         this.context = context;
-        this.batch = new CommandBatch(context, true);
+        this.batch = new CommittableBatch(context, true);
         batch.mode().streaming(true); // This node must not expire these keys.
     }
 

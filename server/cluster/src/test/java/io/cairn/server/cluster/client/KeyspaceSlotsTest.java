@@ -9,7 +9,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.KeySlot;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ class KeyspaceSlotsTest {
         return Engine.open(EngineOptions.defaults(directory).inMemory(true).inSlots(), COMMANDS, SnapshotSource.NONE);
     }
 
-    private static void set(CommandBatch batch, String key) {
+    private static void set(CommittableBatch batch, String key) {
         COMMANDS.run(batch, System.currentTimeMillis(), 0, "SET", key, "v");
     }
 
@@ -44,7 +44,7 @@ class KeyspaceSlotsTest {
     @Test
     void dropsSlotsKeyByKeySoThatWalReplayAgrees() throws Exception {
         try (Engine engine = open()) {
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             set(batch, "other");
             for (int i = 0; i < KEYS; i++) {
                 set(batch, "{a}" + i);
@@ -62,7 +62,7 @@ class KeyspaceSlotsTest {
         }
     }
 
-    private static void lose(CommandBatch batch, String key) {
+    private static void lose(CommittableBatch batch, String key) {
         batch.exclusively(System.currentTimeMillis(), () -> batch.whole().lose(slotOf(key)));
     }
 
@@ -70,7 +70,7 @@ class KeyspaceSlotsTest {
     @Test
     void skipsAKeyThatIsInUse() throws Exception {
         try (Engine engine = open()) {
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             set(batch, "{a}1");
             set(batch, "{a}2");
             lose(batch, "{a}");
@@ -89,7 +89,7 @@ class KeyspaceSlotsTest {
     @Test
     void resumesDroppingAfterARestart() throws Exception {
         try (Engine engine = open()) {
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             set(batch, "{a}1");
             lose(batch, "{a}");
         }
@@ -108,13 +108,13 @@ class KeyspaceSlotsTest {
     @Test
     void dropsKeysDuringALongScript() throws Exception {
         try (Engine engine = open()) {
-            CommandBatch batch = new CommandBatch(engine.context(), true);
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
             set(batch, "key");
             batch.commit();
             CountDownLatch begun = new CountDownLatch(1);
             Thread script = new Thread(
                     () -> {
-                        CommandBatch lasting = new CommandBatch(engine.context(), true);
+                        CommittableBatch lasting = new CommittableBatch(engine.context(), true);
                         lasting.begin(System.currentTimeMillis());
                         begun.countDown();
                         while (!engine.context().isPreempted()) {

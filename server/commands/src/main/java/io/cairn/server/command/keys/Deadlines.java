@@ -87,7 +87,7 @@ final class Deadlines {
         if (call.batch().mode().expiresImmediately(dueMillis)) {
             call.batch().set(call.db(), key, null);
             call.notifyDeleted(key);
-            call.propagate(call.batch().context().expireCommand(), key);
+            call.propagate(call.batch().settings().expireCommand(), key);
             return Reply.ONE;
         }
         // For a time in the past, the primary or the import source sends the deletion. A time before 1970 is stored as

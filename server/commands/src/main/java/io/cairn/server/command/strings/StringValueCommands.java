@@ -157,7 +157,7 @@ final class StringValueCommands {
         if (options.unit().isAbsolute() && call.batch().mode().expiresImmediately(dueMillis)) {
             call.batch().set(call.db(), key, null);
             call.notifyDeleted(key);
-            call.propagate(call.batch().context().expireCommand(), key);
+            call.propagate(call.batch().settings().expireCommand(), key);
         } else if (options.unit() != Expiry.Unit.NONE) {
             call.batch().set(call.db(), key, MetaRow.withExpiry(row, dueMillis));
             call.notify(Event.GENERIC, "expire", key);

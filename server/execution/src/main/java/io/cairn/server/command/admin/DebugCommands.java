@@ -8,7 +8,7 @@ import static io.cairn.server.command.Flag.STALE;
 
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
@@ -144,7 +144,7 @@ public final class DebugCommands {
     }
 
     private static Reply object(Call call) {
-        CommandBatch batch = call.batch();
+        CommittableBatch batch = CommittableBatch.of(call.batch());
         batch.begin();
         byte[] row = batch.read(call.db(), call.arg(2));
         if (row == null) {
@@ -173,7 +173,7 @@ public final class DebugCommands {
     }
 
     private static void populate(Call call, String prefix, long from, long to, int size) {
-        CommandBatch batch = call.batch();
+        CommittableBatch batch = CommittableBatch.of(call.batch());
         batch.begin();
         List<DbKey> keys = new ArrayList<>();
         for (long i = from; i < to; i++) {
@@ -201,7 +201,7 @@ public final class DebugCommands {
         if (isInTransaction(call)) {
             return Reply.OK; // A flush would commit a part of the transaction, and nothing needs to be reloaded.
         }
-        call.batch().commit();
+        CommittableBatch.of(call.batch()).commit();
         try {
             engine.keepRows();
         } catch (IOException e) {

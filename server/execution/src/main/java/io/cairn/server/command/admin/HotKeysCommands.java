@@ -176,7 +176,7 @@ public final class HotKeysCommands {
 
     private Reply start(Call call) {
         HotKeys.Request request = new Options(call).parse();
-        if (!keys.start(request, call.batch().context().clock().monotonicMillis())) {
+        if (!keys.start(request, call.batch().clock().monotonicMillis())) {
             throw error("hotkey tracking session already in progress");
         }
         atStart = cpuTime.get();
@@ -186,18 +186,18 @@ public final class HotKeysCommands {
     // ---- STOP, RESET, GET
 
     private Reply stop(Call call) {
-        return keys.stop(call.batch().context().clock().monotonicMillis()) ? Reply.OK : Reply.NULL;
+        return keys.stop(call.batch().clock().monotonicMillis()) ? Reply.OK : Reply.NULL;
     }
 
     private Reply reset(Call call) {
-        if (!keys.clear(call.batch().context().clock().monotonicMillis())) {
+        if (!keys.clear(call.batch().clock().monotonicMillis())) {
             throw error("hotkey tracking session in progress, stop tracking first");
         }
         return Reply.OK;
     }
 
     private Reply get(Call call) {
-        HotKeys.Result result = keys.result(call.batch().context().clock().monotonicMillis());
+        HotKeys.Result result = keys.result(call.batch().clock().monotonicMillis());
         if (result == null) {
             return Reply.NULL;
         }
@@ -232,10 +232,7 @@ public final class HotKeysCommands {
                     result.selected().bytes());
         }
         addField(fields, "net-bytes-all-commands-all-slots", result.all().bytes());
-        addField(
-                fields,
-                "collection-start-time-unix-ms",
-                call.batch().context().clock().toWallMillis(result.startMillis()));
+        addField(fields, "collection-start-time-unix-ms", call.batch().clock().toWallMillis(result.startMillis()));
         addField(fields, "collection-duration-ms", result.millis());
         if (request.time()) {
             CpuTime now = cpuTime.get();

@@ -10,6 +10,7 @@ import static io.cairn.server.command.Flag.OFF_LOOP;
 import static io.cairn.server.command.Flag.READONLY;
 import static io.cairn.server.command.Flag.STALE;
 
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
@@ -134,7 +135,7 @@ public final class ServerCommands {
             } else if (call.is(i, "now")) {
                 now = true;
             } else if (call.is(i, "failover")) {
-                if (!call.batch().context().keyspace().state().hasSlots()) {
+                if (!call.batch().hasSlots()) {
                     throw new CommandException("ERR SHUTDOWN FAILOVER is only supported in cluster mode.");
                 }
                 failover = true;
@@ -155,7 +156,7 @@ public final class ServerCommands {
             LOG.warn("SHUTDOWN SAFE is refused: this node owns slots, and the cluster may go down without it");
             throw new CommandException("ERR Errors trying to SHUTDOWN. Check logs.");
         }
-        call.batch().commit(); // do not block other clients during the wait
+        CommittableBatch.of(call.batch()).commit(); // do not block other clients during the wait
         if (now) {
             replicas.skip();
         } else if (!replicas.await()) {

@@ -173,7 +173,7 @@ public final class ClientCommands {
 
     private static Reply importSource(Call call) {
         boolean isOn = call.is(2, "on");
-        if (!call.is(2, "off") && !call.batch().context().importMode()) {
+        if (!call.is(2, "off") && !call.batch().settings().importMode()) {
             throw new CommandException("ERR Server is not in import mode");
         }
         if (!isOn && !call.is(2, "off")) {
@@ -226,7 +226,7 @@ public final class ClientCommands {
                 throw new CommandException("ERR CLIENT PAUSE mode must be WRITE or ALL");
             }
         }
-        pause.begin(call.batch().context().clock().monotonicMillis() + Timeouts.millis(call, 2), all);
+        pause.begin(call.batch().clock().monotonicMillis() + Timeouts.millis(call, 2), all);
         return Reply.OK;
     }
 
@@ -251,7 +251,7 @@ public final class ClientCommands {
     }
 
     private static Reply text(Call call, List<Session> listed, boolean forList) {
-        long now = call.batch().context().clock().monotonicMillis();
+        long now = call.batch().clock().monotonicMillis();
         StringBuilder text = new StringBuilder();
         for (Session session : listed) {
             text.append(ClientLine.of(session, now)).append('\n');

@@ -31,7 +31,7 @@ final class ClientFilter {
     private ClientFilter(Call call, Predicate<String> isUser, boolean skipsCaller) {
         this.isUser = isUser;
         this.call = call;
-        this.nowMillis = call.batch().context().clock().monotonicMillis();
+        this.nowMillis = call.batch().clock().monotonicMillis();
         this.skipsCaller = skipsCaller;
     }
 

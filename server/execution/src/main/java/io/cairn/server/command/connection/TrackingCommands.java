@@ -4,6 +4,7 @@ import static io.cairn.server.command.Flag.LOADING;
 import static io.cairn.server.command.Flag.NOSCRIPT;
 import static io.cairn.server.command.Flag.STALE;
 
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
@@ -112,7 +113,8 @@ final class TrackingCommands {
         List<byte[]> all = broadcast ? prefixes(before, prefixes) : List.of();
         Tracking.Mode mode = new Tracking.Mode(broadcast, optIn, optOut, noLoop, redirect, all);
         if (before == null) {
-            session.tracking(new Tracking(session, call.batch().context().watches(), sessions::find, max, mode));
+            session.tracking(new Tracking(
+                    session, CommittableBatch.of(call.batch()).context().watches(), sessions::find, max, mode));
         } else {
             before.mode(mode);
         }

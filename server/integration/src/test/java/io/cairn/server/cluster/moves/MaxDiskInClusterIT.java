@@ -6,7 +6,7 @@ import static io.cairn.testing.server.DiskCache.LIMIT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.server.cluster.Topology;
 import io.cairn.testing.server.DiskCache;
@@ -36,7 +36,7 @@ final class MaxDiskInClusterIT {
             EngineContext context = server.context();
             BitSet slots = new BitSet();
             slots.set(SLOT_OF_B);
-            CommandBatch batch = new CommandBatch(context, true);
+            CommittableBatch batch = new CommittableBatch(context, true);
             batch.exclusively(() -> batch.whole().lose(slots));
             cache.client().succeed("CONFIG", "SET", "maxdisk", LIMIT, "maxmemory-policy", policy);
             await("eviction has seen the excess", () -> cache.number("total_eviction_exceeded_time") > 0);

@@ -2,7 +2,7 @@ package io.cairn.server.replication.check;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
-import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.replay.CheckMarker;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.replication.Replication;
@@ -57,7 +57,7 @@ public final class ReplicaChecks implements AutoCloseable {
 
     private final Engine engine;
     private final Replication replication;
-    private final CommandBatch batch; // confined to the check thread
+    private final CommittableBatch batch; // confined to the check thread
     private volatile @Nullable Latest latest; // written under this object's monitor
     private volatile Result last = Result.NONE;
     private volatile boolean closed;
@@ -66,7 +66,7 @@ public final class ReplicaChecks implements AutoCloseable {
     public ReplicaChecks(Engine engine, Replication replication) {
         this.engine = engine;
         this.replication = replication;
-        this.batch = new CommandBatch(engine.context(), true);
+        this.batch = new CommittableBatch(engine.context(), true);
         engine.applier().onCheckMarker(this::markerReached);
     }
 

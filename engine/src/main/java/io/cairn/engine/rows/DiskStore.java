@@ -1,0 +1,99 @@
+package io.cairn.engine.rows;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+
+/**
+ * A {@link RowStore} whose rows are in files and survive a restart. It adds flushes, compactions and integrity checks.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public interface DiskStore extends RowStore {
+    /** The threads that prefetch rows. */
+    ReadPool readPool();
+
+    /** A counter that grows whenever a flush advances, even if writers still have to wait. */
+    long flushSteps();
+
+    /**
+     * Starts warming the caches in the background. Call it once, when recovery has ended and the store goes into service.
+     *
+     * @param versionOfElements maps a META row to the version whose rows are read by point lookups, or to -1
+     */
+    void refillCaches(ToLongFunction<byte[]> versionOfElements);
+
+    /** Returns a writer for the rows of a large new collection. */
+    RowFiles newFiles();
+
+    /**
+     * Creates an independent store, from hard links, with the rows at a point between two writes.
+     *
+     * @param directory a path that does not exist yet; it is kept when this store is closed
+     */
+    void link(Path directory);
+
+    /**
+     * Like {@link #link}, but includes only the rows that would survive a crash now. It also works after a
+     * {@link #failure() failure}.
+     */
+    void linkPersisted(Path directory);
+
+    /** Whether a flush is in progress, so that {@link #persisted} will soon see newer data. */
+    boolean isFlushing();
+
+    /** Registers a task for each flush. It starts once the rows are fixed, and ends before they become durable. */
+    void beforeFlush(Runnable work);
+
+    /**
+     * Frees the disk space of a dropped range, if it is large enough to be worthwhile. The range must never be read
+     * again.
+     *
+     * @param minBytes a known lower bound on the size of the range
+     */
+    void reclaim(Family family, byte[] from, byte[] to, long minBytes);
+
+    /**
+     * Frees the disk space of deleted rows that the compactions caused by writes do not reach, and rewrites files
+     * in a better form. One thread calls this about once per second. It may run a compaction, which takes long.
+     *
+     * @param spareBytes returns the disk space that may be used before writes are refused
+     */
+    void reclaimDeleted(long nowMillis, LongSupplier spareBytes);
+
+    /** Reports the usable disk space, so that background compactions can be sized to fit. */
+    void usableBytes(long bytes);
+
+    /**
+     * Runs a full compaction, which frees all space used by deleted rows. It takes as long as reading the entire store.
+     */
+    void compact();
+
+    /**
+     * Cancels current and future manual compactions and lifts the rate limit of flushes, so that closing does not wait
+     * for them.
+     */
+    void cancelCompactions();
+
+    /** The names of the SST and blob files that hold rows. */
+    List<String> files();
+
+    /** The total size of the {@link #files}. */
+    long fileBytes();
+
+    /** The compression of the {@link #files}. It lists them, so the cost grows with the store. */
+    CompressionRatios compressionRatios();
+
+    /** The files in which reads, compactions or a scrub have found corruption. */
+    Corruption corruption();
+
+    /**
+     * Verifies the files that list the {@link #files}, and rewrites corrupt ones. Returns the names of those that it has
+     * rewritten, and reports the others to {@link #corruption}.
+     */
+    List<String> scrubMetadata();
+
+    /** The heap temporarily used by large rows that are waiting to be flushed. */
+    long unflushedLargeRowBytes();
+}
