@@ -3,7 +3,6 @@ package io.cairn.server.backup;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   CAIRN-BACKUP                          'cairn backup 1' LF
- *   OWNER                                 the server that writes to it, see {@link Ownership}; readers ignore it
+ *   OWNER                                 the server that writes to it; readers ignore it
  *   bases/TIME-CHECKSUM                   the {@link Manifest} of a base backup
  *   rows/SHA-256                          a data file of one or more base backups
  *   log/HISTORY/OFFSET-CHECKSUM.log.lz4   a {@link LogPart}
@@ -39,6 +38,9 @@ public final class Archive {
     static final String ROWS = "rows";
     static final String LOG = "log";
     static final String PENDING = "pending";
+
+    /** The command that makes a server the owner of an archive, which errors name as their remedy. */
+    static final String CLAIM_COMMAND = "cairn backup claim";
 
     static final String MARK = "CAIRN-BACKUP";
     private static final String KIND = "cairn backup";
@@ -62,25 +64,9 @@ public final class Archive {
         this.storage = storage;
     }
 
-    /** Whether the location of an archive is a URL rather than a directory. */
-    public static boolean isUrl(String location) {
-        return location.matches("(?s)[A-Za-z][A-Za-z0-9]*://.*");
-    }
-
-    /**
-     * The storage at a URL or path. This does not access it.
-     *
-     * @param timeout the time after which an upload to a bucket fails
-     */
-    static Storage storageAt(String location, TransferTimeout timeout) throws IOException {
-        return isUrl(location)
-                ? new S3Storage(S3Location.parse(location), timeout)
-                : new DirectoryStorage(Path.of(location).toAbsolutePath().normalize());
-    }
-
     /** Opens an existing archive, given its directory or URL. */
     public static Archive open(String location) throws IOException {
-        return open(storageAt(location, TransferTimeout.NONE));
+        return open(Locations.storage(location, TransferTimeout.NONE));
     }
 
     static Archive open(Storage storage) throws IOException {
@@ -100,7 +86,7 @@ public final class Archive {
 
     /** Opens an archive, or creates one at a location that is empty apart from hidden files. */
     public static Archive make(String location) throws IOException {
-        return make(storageAt(location, TransferTimeout.NONE));
+        return make(Locations.storage(location, TransferTimeout.NONE));
     }
 
     static Archive make(Storage storage) throws IOException {
@@ -138,11 +124,6 @@ public final class Archive {
 
     Storage storage() {
         return storage;
-    }
-
-    /** Applies a reader to items that stand for files of this archive. */
-    <T, R> Prefetcher<T, R> prefetch(List<T> items, Prefetcher.Reader<T, R> reader) {
-        return new Prefetcher<>(items, storage.isRemote(), reader);
     }
 
     // ---- names
@@ -214,7 +195,7 @@ public final class Archive {
     }
 
     /** The files in the archive's subdirectories that are not part of it. */
-    List<ArchiveFile> strayFiles() throws IOException {
+    public List<ArchiveFile> strayFiles() throws IOException {
         List<ArchiveFile> stray = new ArrayList<>();
         stray.addAll(list(BASES, BASE_NAME.asMatchPredicate().negate()));
         stray.addAll(list(ROWS, ROWS_NAME.asMatchPredicate().negate()));

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ArchiveDestination implements Destination {
     private static final String IF_MISSING =
-            "check the location of the archive and that it is mounted or, if it is lost," + " run " + Ownership.COMMAND
-                    + " to start a new archive";
+            "check the location of the archive and that it is mounted or, if it is lost," + " run "
+                    + Archive.CLAIM_COMMAND + " to start a new archive";
 
     private final Storage storage;
     private final @Nullable Ownership ownership;
@@ -46,7 +46,7 @@ final class ArchiveDestination implements Destination {
 
     /** An archive that has been used is not created again, because an unmounted file system looks empty too. */
     @Override
-    public void acquire(@Nullable Progress known, String staged, Wanted wanted) throws IOException {
+    public void acquire(@Nullable Progress known, String staged, Cancellation cancellation) throws IOException {
         Ownership own = Objects.requireNonNull(ownership);
         Archive archive = known == null ? Archive.make(storage) : archive();
         boolean isRecorded = own.isRecorded();
@@ -56,7 +56,7 @@ final class ArchiveDestination implements Destination {
                             ? "holds the history of another server"
                             : "is ahead of this server, which is a copy of another one or was reset to an earlier state");
         }
-        own.take(wanted);
+        own.take(cancellation);
     }
 
     private static boolean isAhead(Archive archive, Progress known, String staged) throws IOException {
@@ -76,9 +76,9 @@ final class ArchiveDestination implements Destination {
     }
 
     @Override
-    public void claim(Wanted wanted) throws IOException {
+    public void claim(Cancellation cancellation) throws IOException {
         Archive.make(storage);
-        Objects.requireNonNull(ownership).take(wanted);
+        Objects.requireNonNull(ownership).take(cancellation);
     }
 
     @Override
@@ -95,9 +95,9 @@ final class ArchiveDestination implements Destination {
     }
 
     @Override
-    public void put(Path file, String name, Wanted wanted) throws IOException {
+    public void put(Path file, String name, Cancellation cancellation) throws IOException {
         requireOwned();
-        storage.put(file, name, wanted);
+        storage.put(file, name, cancellation);
     }
 
     @Override
@@ -110,7 +110,7 @@ final class ArchiveDestination implements Destination {
     }
 
     @Override
-    public Closeable beginBase(long sequence, Wanted wanted) throws IOException {
+    public Closeable beginBase(long sequence, Cancellation cancellation) throws IOException {
         Closeable lock = archive().lock();
         if (lock != null) {
             return lock;

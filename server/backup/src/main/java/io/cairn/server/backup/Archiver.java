@@ -177,14 +177,14 @@ final class Archiver {
      * Archives everything that has been written so far, and waits for that.
      *
      * @param failsOnStall whether to stop waiting when the destination is reported as stalled
-     * @param wanted whether the caller is still waiting
+     * @param cancellation ends the wait
      * @throws IOException if the attempt fails
      */
-    synchronized Progress flush(boolean failsOnStall, Wanted wanted) throws IOException {
+    synchronized Progress flush(boolean failsOnStall, Cancellation cancellation) throws IOException {
         long request = ++flushRequested;
         wakeUp.release();
         while (flushDone < request) {
-            if (closed || !wanted.isWanted()) {
+            if (closed || cancellation.isCancelled()) {
                 throw new InterruptedIOException("the server is shutting down");
             }
             String reason = flushFailed >= request ? failure : failsOnStall ? stall() : null;
@@ -205,12 +205,12 @@ final class Archiver {
     }
 
     /** Repeats {@link #flush} until it succeeds, the caller stops waiting, or the ownership check fails. */
-    synchronized Progress flushWithRetries(Wanted wanted) throws IOException {
+    synchronized Progress flushWithRetries(Cancellation cancellation) throws IOException {
         while (true) {
             try {
-                return flush(false, wanted);
+                return flush(false, cancellation);
             } catch (IOException e) {
-                if (isRefused || closed || !wanted.isWanted() || e.getCause() instanceof InterruptedException) {
+                if (isRefused || closed || cancellation.isCancelled() || e.getCause() instanceof InterruptedException) {
                     throw e;
                 }
             }
@@ -223,19 +223,19 @@ final class Archiver {
     }
 
     /** Makes this server the owner of the archive and starts a new history, which still needs its base backup. */
-    synchronized void claim(Wanted wanted) throws IOException {
+    synchronized void claim(Cancellation cancellation) throws IOException {
         isClaimRequested = true;
         try {
-            flush(true, wanted);
+            flush(true, cancellation);
         } finally {
             isClaimRequested = false; // a request that has failed must not take effect later
         }
     }
 
     /** Archives the WAL up to a checkpoint, so that its base backup can be tied to the checksum of a part. */
-    Manifest.Lineage anchor(Checkpoint checkpoint, Wanted wanted) throws IOException {
+    Manifest.Lineage anchor(Checkpoint checkpoint, Cancellation cancellation) throws IOException {
         requireContinued(checkpoint, progress);
-        Progress known = requireContinued(checkpoint, flush(false, wanted));
+        Progress known = requireContinued(checkpoint, flush(false, cancellation));
         if (known.position() < checkpoint.state().offset()) {
             throw notArchivedYet();
         }
@@ -410,7 +410,7 @@ final class Archiver {
             restart(wal);
         }
         if (!isOwner && (progress != null || wal != null && !isEmptyReplica)) {
-            destination.acquire(progress, stagedName(), () -> !closed);
+            destination.acquire(progress, stagedName(), () -> closed);
             isOwner = true;
         }
         resend();
@@ -455,7 +455,7 @@ final class Archiver {
     /** Takes over the archive, and abandons the previous history. */
     private void restart(Wal wal) throws IOException {
         isOwner = false; // if the claim fails, it is unknown whether it has taken effect
-        destination.claim(() -> !closed);
+        destination.claim(() -> closed);
         Files.deleteIfExists(staged());
         LocalFiles.deleteRecursively(rest());
         begin(wal, null);
@@ -529,7 +529,7 @@ final class Archiver {
 
     /** Sends the staged part. */
     private Progress put(LogPart part, Progress known) throws IOException {
-        destination.put(staged(), Archive.partName(part), () -> !closed && !isReleased);
+        destination.put(staged(), Archive.partName(part), () -> closed || isReleased);
         busySinceNanos = clock.monotonicNanos();
         Progress next = advance(known, part);
         Files.delete(staged());
@@ -573,11 +573,15 @@ final class Archiver {
         LocalFiles.deleteRecursively(rest());
     }
 
-    private synchronized long pinApplied(Wal wal) throws WalTruncatedException {
+    private synchronized void unpin() {
         Pin held = pin;
         if (held != null) {
             held.close();
         }
+    }
+
+    private synchronized long pinApplied(Wal wal) throws WalTruncatedException {
+        unpin();
         long position = engine.applied();
         pin = wal.pin(position, false);
         pinned = wal;
@@ -589,10 +593,7 @@ final class Archiver {
         if (pinned == wal) {
             return pin != null;
         }
-        Pin before = pin;
-        if (before != null) {
-            before.close();
-        }
+        unpin();
         try {
             pin = wal.pin(position, false);
             pinned = wal;
@@ -642,10 +643,7 @@ final class Archiver {
         boolean hasEnded = hasEnded(thread, millis);
         synchronized (this) {
             isAbandoned = true;
-            Pin held = pin;
-            if (held != null) {
-                held.close();
-            }
+            unpin();
         }
         return hasEnded;
     }

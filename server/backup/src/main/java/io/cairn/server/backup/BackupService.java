@@ -123,9 +123,7 @@ public final class BackupService implements AutoCloseable {
         if (!(directory + command).isEmpty() && !configuration.isYes(Directives.WAL)) {
             throw new IOException("archive-dir and archive-command need the WAL, and this server runs with wal no");
         }
-        if (Archive.isUrl(directory)) {
-            S3Location.parse(directory);
-        }
+        Locations.check(directory);
     }
 
     private @Nullable Destination destination() throws IOException {
@@ -138,20 +136,19 @@ public final class BackupService implements AutoCloseable {
         if (directory.isEmpty()) {
             return new CommandDestination(command, engine.options().directory(), workDir, timeout);
         }
-        Storage storage = Archive.isUrl(directory)
-                ? Archive.storageAt(directory, timeout)
+        Storage storage = Locations.isUrl(directory)
+                ? Locations.storage(directory, timeout)
                 : new DirectoryStorage(configuration.path(BackupDirectives.ARCHIVE_DIR));
         return new ArchiveDestination(storage, new Ownership(storage, workDir, clock));
     }
 
     /** Starts archiving. Call this after the data is loaded. */
     public void start() throws IOException {
-        Archiver running = archiver;
-        if (running != null) {
+        if (archiver != null) {
             Files.createDirectories(workDir);
             engine.context().onReplacement(this::replaced);
-            running.start();
-            Progress known = running.progress();
+            archiver.start();
+            Progress known = archiver.progress();
             if (known != null) { // only the wall clock spans a restart, and it may have been set back
                 lastBaseMillis = clock.monotonicMillis() - Math.abs(clock.wallMillis() - known.baseMillis());
             }
@@ -160,21 +157,19 @@ public final class BackupService implements AutoCloseable {
     }
 
     private void replaced(Keyspace keyspace) {
-        Archiver running = archiver;
         Wal wal = keyspace.wal();
-        if (running != null && wal != null) {
-            running.replaced(wal);
+        if (archiver != null && wal != null) {
+            archiver.replaced(wal);
         }
     }
 
     // ---- base backups
 
     private void watch() {
-        Archiver running = archiver;
-        Progress progress = running == null ? null : running.progress();
-        if (running != null) {
-            running.limit();
-            String stall = running.stall();
+        Progress progress = archiver == null ? null : archiver.progress();
+        if (archiver != null) {
+            archiver.limit();
+            String stall = archiver.stall();
             if (stall != null && !wasStalled) {
                 LOG.warn("WAL archiving is stalled reason=\"{}\"", stall);
             }
@@ -234,11 +229,12 @@ public final class BackupService implements AutoCloseable {
             throw new InterruptedIOException("the server is shutting down");
         }
         long started = clock.monotonicNanos();
-        Storage named = location == null ? null : Archive.storageAt(location, timeout);
-        Storage elsewhere = named == null || isArchive(named) ? null : named;
+        Storage named = location == null ? null : Locations.storage(location, timeout);
+        Storage elsewhere =
+                named == null || destination instanceof ArchiveDestination own && own.isAt(named) ? null : named;
         try {
             Files.createDirectories(workDir);
-            CheckpointCopy copy = new CheckpointCopy(engine, workDir, version, () -> !closed);
+            CheckpointCopy copy = new CheckpointCopy(engine, workDir, version, () -> closed);
             Manifest base = elsewhere == null ? takeIntoArchive(copy) : takeStandalone(copy, elsewhere);
             if (elsewhere == null || archiver == null) { // a standalone backup must not hide a failing archive
                 last = base;
@@ -269,7 +265,7 @@ public final class BackupService implements AutoCloseable {
         Archiver running = Objects.requireNonNull(archiver);
         long startMillis = clock.monotonicMillis();
         Manifest base =
-                copy.take(Objects.requireNonNull(destination), checkpoint -> running.anchor(checkpoint, () -> !closed));
+                copy.take(Objects.requireNonNull(destination), checkpoint -> running.anchor(checkpoint, () -> closed));
         running.hasBase(base);
         lastBaseMillis = startMillis;
         failure = null;
@@ -329,13 +325,10 @@ public final class BackupService implements AutoCloseable {
             throw CommandException.syntax();
         }
         String archiveDir = call.count() == 1 ? null : new String(call.arg(2), StandardCharsets.UTF_8);
-        if (archiveDir != null
-                && !Archive.isUrl(archiveDir)
-                && !Path.of(archiveDir).isAbsolute()) {
-            throw new CommandException("ERR the directory must be an absolute path");
-        }
-        if (archiveDir != null && Archive.isUrl(archiveDir)) {
+        if (archiveDir != null && Locations.isUrl(archiveDir)) {
             requireConfiguredBucket(archiveDir);
+        } else if (archiveDir != null && !Path.of(archiveDir).isAbsolute()) {
+            throw new CommandException("ERR the directory must be an absolute path");
         }
         if (archiveDir == null && destination == null) {
             throw new CommandException("ERR there is no archive: set archive-dir, or name a directory");
@@ -351,8 +344,7 @@ public final class BackupService implements AutoCloseable {
     private void requireConfiguredBucket(String url) {
         String configured = configuration.text(BackupDirectives.ARCHIVE_DIR);
         try {
-            S3Location wanted = S3Location.parse(url);
-            if (!Archive.isUrl(configured) || !S3Location.parse(configured).hasSameBucket(wanted)) {
+            if (!Locations.isInBucketOf(url, configured)) {
                 throw new CommandException("ERR a URL must be in the bucket of archive-dir: name a directory instead");
             }
         } catch (IOException e) {
@@ -361,11 +353,10 @@ public final class BackupService implements AutoCloseable {
     }
 
     private Archiver requireArchiver() {
-        Archiver running = archiver;
-        if (running == null) {
+        if (archiver == null) {
             throw new CommandException("ERR there is no archive: set archive-dir or archive-command");
         }
-        return running;
+        return archiver;
     }
 
     /** BACKUP CLAIM: takes over or creates the archive, and replies with the name of the first new base backup. */
@@ -382,7 +373,7 @@ public final class BackupService implements AutoCloseable {
             throw new CommandException(SHUTTING_DOWN);
         }
         Future<Manifest> base = startBase(() -> {
-            running.claim(() -> !closed);
+            running.claim(() -> closed);
             retryMillis = POLL_MILLIS;
             return takeDue();
         });
@@ -394,7 +385,7 @@ public final class BackupService implements AutoCloseable {
         Archiver running = requireArchiver();
         CommittableBatch.of(call.batch()).commit(); // releases its locks before waiting
         try {
-            Progress progress = running.flush(true, () -> !closed);
+            Progress progress = running.flush(true, () -> closed);
             if (progress.baseMillis() == 0) {
                 throw new CommandException("ERR the WAL is archived, but its base backup is not complete yet");
             }
@@ -424,36 +415,30 @@ public final class BackupService implements AutoCloseable {
         throw new CommandException(SHUTTING_DOWN);
     }
 
-    /** Whether a storage is {@code archive-dir}. */
-    private boolean isArchive(Storage named) throws IOException {
-        return destination instanceof ArchiveDestination own && own.isAt(named);
-    }
-
     /** Appends the backup fields to the Persistence section of INFO. */
     public Consumer<InfoSection.Fields> infoFieldsAfter(Consumer<InfoSection.Fields> others) {
         return others.andThen(this::infoFields);
     }
 
     private void infoFields(InfoSection.Fields fields) {
-        Archiver running = archiver;
-        Progress progress = running == null ? null : running.progress();
+        Progress progress = archiver == null ? null : archiver.progress();
         Manifest taken = last;
         long takenMillis =
                 Math.max(progress == null ? 0 : progress.baseMillis(), taken == null ? 0 : taken.takenMillis());
-        boolean isArchiveFailing = running != null && running.failure() != null;
+        boolean isArchiveFailing = archiver != null && archiver.failure() != null;
         boolean lacksBase = progress == null || progress.baseMillis() == 0;
         fields.add("backup_in_progress", idle.availablePermits() == 0 ? 1 : 0)
                 .add("backup_last_time", takenMillis / 1000)
                 .add("backup_last_status", InfoValues.status(failure == null && !(isArchiveFailing && lacksBase)))
                 .add("backup_last_time_sec", lastSeconds)
-                .add("archive_enabled", running == null ? 0 : 1);
-        if (running != null) {
+                .add("archive_enabled", archiver == null ? 0 : 1);
+        if (archiver != null) {
             long position = progress == null ? -1 : progress.position();
             fields.add("archive_position", position)
                     .add("archive_lag_bytes", Math.max(0, engine.offset() - Math.max(0, position)))
                     .add("archive_last_status", InfoValues.status(!isArchiveFailing))
-                    .add("archive_gaps", running.gaps())
-                    .total("archive_total_bytes", running.sentBytes());
+                    .add("archive_gaps", archiver.gaps())
+                    .total("archive_total_bytes", archiver.sentBytes());
         }
     }
 
@@ -467,12 +452,11 @@ public final class BackupService implements AutoCloseable {
     @Override
     public void close() {
         cancel();
-        Archiver running = archiver;
         boolean hasEnded = true;
-        if (running != null) {
-            archiveTail(running);
-            running.end();
-            hasEnded = running.awaitEnd(CANCEL_MILLIS);
+        if (archiver != null) {
+            archiveTail(archiver);
+            archiver.end();
+            hasEnded = archiver.awaitEnd(CANCEL_MILLIS);
         }
         Thread base = taking;
         hasEnded &= base == null || Archiver.hasEnded(base, CANCEL_MILLIS);
@@ -489,7 +473,7 @@ public final class BackupService implements AutoCloseable {
         long started = clock.monotonicNanos();
         String reason;
         try {
-            Progress reached = running.flushWithRetries(() -> clock.monotonicNanos() - started < limitNanos);
+            Progress reached = running.flushWithRetries(() -> clock.monotonicNanos() - started >= limitNanos);
             if (reached.baseMillis() != 0) {
                 LOG.info("archived the WAL before the shutdown offset={}", reached.position());
                 return;

@@ -85,7 +85,8 @@ public final class Catalog {
         List<ArchiveFile> files = listing.files();
         Set<ArchiveFile> absent = new HashSet<>();
         List<T> all = new ArrayList<>();
-        try (Prefetcher<ArchiveFile, T> results = archive.prefetch(files, reader)) {
+        try (Prefetcher<ArchiveFile, T> results =
+                new Prefetcher<>(files, archive.storage().isRemote(), reader)) {
             for (ArchiveFile file : files) {
                 try {
                     all.add(results.next());
@@ -299,7 +300,7 @@ public final class Catalog {
                 return new IOException("timeline " + number(other) + " (to " + other.end() + ") was still written after"
                         + " timeline " + number(timeline) + " (to " + timeline.end() + ") had started, so two servers"
                         + " share the archive, or a clock was wrong: select one with --timeline, and run "
-                        + Ownership.COMMAND + " for the server that keeps the archive");
+                        + Archive.CLAIM_COMMAND + " for the server that keeps the archive");
             }
         }
         return null;

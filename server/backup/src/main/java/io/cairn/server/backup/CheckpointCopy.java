@@ -2,6 +2,7 @@ package io.cairn.server.backup;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
 import io.cairn.wal.Wal;
@@ -35,7 +36,7 @@ final class CheckpointCopy {
     private final Engine engine;
     private final Path workDir;
     private final String version;
-    private final Wanted wanted;
+    private final Cancellation cancellation;
     private long stepBytes;
     private long stepNanos = Stopwatch.nanos();
 
@@ -43,11 +44,11 @@ final class CheckpointCopy {
      * @param workDir a directory for temporary files
      * @param version the Cairn version
      */
-    CheckpointCopy(Engine engine, Path workDir, String version, Wanted wanted) {
+    CheckpointCopy(Engine engine, Path workDir, String version, Cancellation cancellation) {
         this.engine = engine;
         this.workDir = workDir;
         this.version = version;
-        this.wanted = wanted;
+        this.cancellation = cancellation;
     }
 
     Manifest take(Destination destination, Placement placement) throws IOException {
@@ -62,19 +63,31 @@ final class CheckpointCopy {
             long recordMillis = wal.millisAt(checkpoint.state().offset());
             checkpoint.releaseWal(); // the archiver has its own pin
             Manifest.Lineage lineage = placement.of(checkpoint);
-            Closeable protection = destination.beginBase(lineage.sequence(), wanted);
+            Closeable protection = destination.beginBase(lineage.sequence(), cancellation);
             try {
-                Manifest base = Manifest.of(
-                        checkpoint, now, recordMillis, lineage, version, copy(checkpoint, destination, corruption));
+                AppliedState state = checkpoint.state();
+                Manifest base = new Manifest(
+                        Manifest.VERSION,
+                        now,
+                        recordMillis,
+                        lineage,
+                        state.identity(),
+                        state.offset(),
+                        state.streamDb(),
+                        state.databases(),
+                        state.hasSlots(),
+                        version,
+                        checkpoint.keys(),
+                        copy(checkpoint, destination, corruption));
                 destination.requireStored(base);
                 Path manifest = workDir.resolve("manifest");
                 DurableFiles.write(manifest, base.text());
-                destination.put(manifest, Archive.manifestName(base), wanted);
+                destination.put(manifest, Archive.manifestName(base), cancellation);
                 destination.taken(base);
                 Files.delete(manifest);
                 return base;
             } catch (IOException | RuntimeException e) {
-                if (wanted.isWanted()) { // at a shutdown the files stay, for the next process to reuse
+                if (!cancellation.isCancelled()) { // at a shutdown the files stay, for the next process to reuse
                     abort(destination, e);
                 }
                 throw e;
@@ -97,10 +110,12 @@ final class CheckpointCopy {
         List<Manifest.RowFile> files = new ArrayList<>();
         for (Path file : checkpoint.files()) {
             Manifest.RowFile rows = new Manifest.RowFile(
-                    String.valueOf(file.getFileName()), Sums.of(ArchiveFile.local(file), this::read), Files.size(file));
+                    String.valueOf(file.getFileName()),
+                    Checksums.of(ArchiveFile.local(file), this::read),
+                    Files.size(file));
             verify(file, rows, corruption);
             if (!destination.has(rows)) {
-                destination.put(file, Archive.rowsName(rows.sum()), wanted);
+                destination.put(file, Archive.rowsName(rows.sum()), cancellation);
                 read((int) Math.min(Integer.MAX_VALUE, rows.bytes()));
             }
             files.add(rows);
@@ -138,9 +153,7 @@ final class CheckpointCopy {
         if (stepBytes < STEP_BYTES) {
             return;
         }
-        if (!wanted.isWanted()) {
-            throw new InterruptedIOException("cancelled");
-        }
+        cancellation.check();
         stepBytes = 0;
         try {
             Thread.sleep(pauseMillis(Stopwatch.nanos() - stepNanos));

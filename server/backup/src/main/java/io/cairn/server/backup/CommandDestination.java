@@ -75,7 +75,7 @@ final class CommandDestination implements Destination {
     }
 
     @Override
-    public void put(Path file, String name, Wanted wanted) throws IOException {
+    public void put(Path file, String name, Cancellation cancellation) throws IOException {
         if (name.startsWith(Archive.BASES)) {
             stored = Set.of(); // even a failed command may store the manifest, after which the preceding one can be
             // pruned
@@ -90,7 +90,7 @@ final class CommandDestination implements Destination {
                     .redirectOutput(output.toFile())
                     .start();
             process.getOutputStream().close();
-            if (!await(process, timeout.start(bytes), wanted)) {
+            if (!await(process, timeout.start(bytes), cancellation)) {
                 throw new IOException(
                         "archive-command was killed after archive-command-timeout for " + name + text(output));
             }
@@ -104,10 +104,11 @@ final class CommandDestination implements Destination {
     }
 
     /** Waits for a process; returns false if it timed out. */
-    private static boolean await(Process process, BooleanSupplier hasExpired, Wanted wanted) throws IOException {
+    private static boolean await(Process process, BooleanSupplier hasExpired, Cancellation cancellation)
+            throws IOException {
         try {
             while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
-                if (!wanted.isWanted()) {
+                if (cancellation.isCancelled()) {
                     throw new InterruptedIOException("archive-command was cancelled");
                 }
                 if (hasExpired.getAsBoolean()) {
@@ -137,37 +138,33 @@ final class CommandDestination implements Destination {
     }
 
     @Override
-    public Closeable beginBase(long sequence, Wanted wanted) throws IOException {
-        putText("pending", Archive.PENDING_TEXT, Archive.pendingName(sequence), wanted);
+    public Closeable beginBase(long sequence, Cancellation cancellation) throws IOException {
+        putText("pending", Archive.PENDING_TEXT, Archive.pendingName(sequence), cancellation);
         return () -> {}; // the manifest supersedes the announcement
     }
 
     @Override
     public void taken(Manifest base) {
-        stored = sums(base);
-    }
-
-    private static Set<String> sums(Manifest base) {
-        return base.files().stream().map(Manifest.RowFile::sum).collect(Collectors.toUnmodifiableSet());
+        stored = base.files().stream().map(Manifest.RowFile::sum).collect(Collectors.toUnmodifiableSet());
     }
 
     @Override
-    public void acquire(@Nullable Progress known, String staged, Wanted wanted) throws IOException {
+    public void acquire(@Nullable Progress known, String staged, Cancellation cancellation) throws IOException {
         if (known == null) {
-            claim(wanted);
+            claim(cancellation);
         }
     }
 
     @Override
-    public void claim(Wanted wanted) throws IOException {
+    public void claim(Cancellation cancellation) throws IOException {
         stored = Set.of();
-        putText("mark", Archive.MARK_TEXT, Archive.MARK, wanted);
+        putText("mark", Archive.MARK_TEXT, Archive.MARK, cancellation);
     }
 
-    private void putText(String temporary, String text, String name, Wanted wanted) throws IOException {
+    private void putText(String temporary, String text, String name, Cancellation cancellation) throws IOException {
         Path file = scratch.resolve(temporary);
         DurableFiles.write(file, text);
-        put(file, name, wanted);
+        put(file, name, cancellation);
         Files.delete(file);
     }
 

@@ -58,7 +58,7 @@ final class DataFiles {
     private static boolean isCopy(Path target, Manifest.RowFile file) throws IOException {
         return Files.isRegularFile(target)
                 && Files.size(target) == file.bytes()
-                && Sums.of(ArchiveFile.local(target), Sums.Pace.FAST).equals(file.sum());
+                && Checksums.of(ArchiveFile.local(target), Checksums.Pace.FAST).equals(file.sum());
     }
 
     private void download(Manifest.RowFile file, Path target) throws IOException {
@@ -68,7 +68,7 @@ final class DataFiles {
     }
 
     private void read(Manifest.RowFile file, OutputStream to) throws IOException {
-        if (!Sums.copy(archive.rows(file), to, Sums.Pace.FAST).equals(file.sum())) {
+        if (!Checksums.copy(archive.rows(file), to, Checksums.Pace.FAST).equals(file.sum())) {
             throw CorruptBackupException.checksumMismatch(archive.rows(file));
         }
     }

@@ -22,22 +22,22 @@ interface Destination {
      * @param known what this server has archived there, or null
      * @param staged the name of a part that it may have stored in addition, or an empty string
      */
-    void acquire(@Nullable Progress known, String staged, Wanted wanted) throws IOException;
+    void acquire(@Nullable Progress known, String staged, Cancellation cancellation) throws IOException;
 
     /** Creates the archive if necessary, and makes this process its owner in place of any other server. */
-    void claim(Wanted wanted) throws IOException;
+    void claim(Cancellation cancellation) throws IOException;
 
     /** Fails if this process is known to be no longer the owner. */
     default void requireOwned() throws IOException {}
 
     /** Stores a file durably under its name in the archive. */
-    void put(Path file, String name, Wanted wanted) throws IOException;
+    void put(Path file, String name, Cancellation cancellation) throws IOException;
 
     /** Whether a data file is stored already. */
     boolean has(Manifest.RowFile rows) throws IOException;
 
     /** Protects the files of a base backup from pruning until its manifest is stored or the result is closed. */
-    Closeable beginBase(long sequence, Wanted wanted) throws IOException;
+    Closeable beginBase(long sequence, Cancellation cancellation) throws IOException;
 
     /** Fails if a data file of a base backup is known to be missing. Called before its manifest is stored. */
     default void requireStored(Manifest base) throws IOException {}

@@ -5,7 +5,6 @@ import java.io.Closeable;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
@@ -87,7 +86,7 @@ final class DirectoryStorage implements Storage {
     }
 
     @Override
-    public void put(Path file, String name, Wanted wanted) throws IOException {
+    public void put(Path file, String name, Cancellation cancellation) throws IOException {
         Path target = root.resolve(name);
         if (Files.exists(target) && Files.mismatch(file, target) < 0) {
             return;
@@ -99,11 +98,11 @@ final class DirectoryStorage implements Storage {
         try (FileChannel from = FileChannel.open(file, StandardOpenOption.READ);
                 FileOutputStream to = new FileOutputStream(unfinished.toFile())) {
             for (long copied = 0; copied < from.size(); ) {
-                requireWanted(wanted);
+                cancellation.check();
                 copied += from.transferTo(copied, STEP_BYTES, to.getChannel());
             }
             to.getChannel().force(true);
-            requireWanted(wanted);
+            cancellation.check(); // another process may have taken over the archive while the file system blocked
         } catch (IOException e) {
             Files.deleteIfExists(unfinished); // the disk may be full
             throw IoErrors.writing(target, e);
@@ -113,13 +112,6 @@ final class DirectoryStorage implements Storage {
         if (isNew) {
             LocalFiles.sync(directory.resolveSibling(""));
             LocalFiles.sync(root);
-        }
-    }
-
-    /** The file system may have blocked for so long that another process has taken over the archive. */
-    private static void requireWanted(Wanted wanted) throws InterruptedIOException {
-        if (!wanted.isWanted()) {
-            throw new InterruptedIOException("cancelled");
         }
     }
 

@@ -124,7 +124,7 @@ record LogPart(
                 times.first(),
                 times.last(),
                 wal.identity());
-        MessageDigest digest = Sums.digest();
+        MessageDigest digest = Checksums.digest();
         CRC32C crc = new CRC32C();
         try (FileOutputStream disk = new FileOutputStream(file.toFile());
                 OutputStream out = new BufferedOutputStream(new DigestOutputStream(disk, digest), BUFFER_BYTES)) {
@@ -136,7 +136,7 @@ record LogPart(
             summed.write(head);
             summed.write(packed);
             LZ4FrameOutputStream frame = new LZ4FrameOutputStream(
-                    new Open(summed),
+                    new Unclosed(summed),
                     LZ4FrameOutputStream.BLOCKSIZE.SIZE_256KB,
                     LZ4FrameOutputStream.FLG.Bits.BLOCK_INDEPENDENCE);
             copy(wal, from, to, frame);
@@ -194,21 +194,14 @@ record LogPart(
     }
 
     /** Ignores {@code close}. */
-    private static final class Open extends OutputStream {
-        private final OutputStream out;
-
-        Open(OutputStream out) {
-            this.out = out;
+    private static final class Unclosed extends BufferedOutputStream {
+        Unclosed(OutputStream out) {
+            super(out);
         }
 
         @Override
-        public void write(int b) throws IOException {
-            out.write(b);
-        }
-
-        @Override
-        public void write(byte[] bytes, int from, int length) throws IOException {
-            out.write(bytes, from, length);
+        public void close() throws IOException {
+            flush();
         }
     }
 
@@ -290,7 +283,7 @@ record LogPart(
 
     /** Verifies the CRC of a file and returns its checksum. */
     private static String scan(ArchiveFile file) throws IOException {
-        MessageDigest digest = Sums.digest();
+        MessageDigest digest = Checksums.digest();
         long length = file.size() - END_BYTES;
         if (length <= 0) {
             throw new CorruptBackupException(file, "is truncated");

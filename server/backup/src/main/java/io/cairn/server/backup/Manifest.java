@@ -1,7 +1,5 @@
 package io.cairn.server.backup;
 
-import io.cairn.engine.directory.Checkpoint;
-import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.time.Instant;
@@ -77,33 +75,10 @@ public record Manifest(
         files = List.copyOf(files);
     }
 
-    static Manifest of(
-            Checkpoint checkpoint,
-            long takenMillis,
-            long recordMillis,
-            Lineage lineage,
-            String version,
-            List<RowFile> files) {
-        AppliedState state = checkpoint.state();
-        return new Manifest(
-                VERSION,
-                takenMillis,
-                recordMillis,
-                lineage,
-                state.identity(),
-                state.offset(),
-                state.streamDb(),
-                state.databases(),
-                state.hasSlots(),
-                version,
-                checkpoint.keys(),
-                files);
-    }
-
     /** The name of the manifest: the time in UTC, followed by the start of its checksum. */
     public String name() {
         String time = Moments.fileName(takenMillis);
-        return format == 1 ? time : time + "-" + Sums.of(body()).substring(0, NAME_SUM_CHARS);
+        return format == 1 ? time : time + "-" + Checksums.of(body()).substring(0, NAME_SUM_CHARS);
     }
 
     String history() {
@@ -127,7 +102,7 @@ public record Manifest(
 
     String text() {
         String body = body();
-        return body + SUM + Sums.of(body) + "\n";
+        return body + SUM + Checksums.of(body) + "\n";
     }
 
     private String body() {
@@ -167,7 +142,7 @@ public record Manifest(
         String text = file.text();
         Lines lines = Lines.parse(file, text, KIND, VERSION);
         int end = text.lastIndexOf(SUM);
-        if (end < 0 || !text.substring(end).equals(SUM + Sums.of(text.substring(0, end)) + "\n")) {
+        if (end < 0 || !text.substring(end).equals(SUM + Checksums.of(text.substring(0, end)) + "\n")) {
             throw CorruptBackupException.checksumMismatch(file);
         }
         long takenMillis = Instant.parse(lines.one("taken")).toEpochMilli();

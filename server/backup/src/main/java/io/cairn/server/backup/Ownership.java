@@ -3,7 +3,6 @@ package io.cairn.server.backup;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -29,9 +28,6 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 final class Ownership {
-    /** The remedy that every refusal names. */
-    static final String COMMAND = "cairn backup claim";
-
     private static final String FILE = "OWNER";
     private static final String KIND = "cairn owner";
     private static final int VERSION = 1;
@@ -77,11 +73,9 @@ final class Ownership {
     }
 
     /** Makes this process the owner, replacing any previous owner. */
-    void take(Wanted wanted) throws IOException {
+    void take(Cancellation cancellation) throws IOException {
         Owner before = owner();
-        if (!wanted.isWanted()) {
-            throw new InterruptedIOException("cancelled");
-        }
+        cancellation.check();
         String next = EngineOptions.randomId();
         String own = before != null && ownTokens().contains(before.token()) ? "token " + before.token() + "\n" : "";
         DurableFiles.write(tokens, HEADER + own + "token " + next + "\n");
@@ -97,7 +91,7 @@ final class Ownership {
         if (owner == null) {
             throw new RefusedException(
                     storage.describe("") + " has lost its file " + FILE + ": if the archive was emptied or"
-                            + " replaced, run " + COMMAND + " to start a new history in it");
+                            + " replaced, run " + Archive.CLAIM_COMMAND + " to start a new history in it");
         }
         if (!owner.token().equals(token)) {
             throw belongsTo(owner);
@@ -111,7 +105,7 @@ final class Ownership {
     /** The error for an archive that another server has written to. */
     IOException refusal(String evidence) {
         return new RefusedException("the archive " + storage.locate("") + " " + evidence + ": give this server its own"
-                + " archive-dir or, if it replaces the other one, run " + COMMAND);
+                + " archive-dir or, if it replaces the other one, run " + Archive.CLAIM_COMMAND);
     }
 
     private @Nullable Owner owner() throws IOException {

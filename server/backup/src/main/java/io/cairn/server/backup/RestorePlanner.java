@@ -305,7 +305,7 @@ final class RestorePlanner {
                 }
                 Units.Occurrence found = timeline.bases().isEmpty()
                         ? null
-                        : Units.last(timeline, Units.Wanted.of(command, ignoresCase), until);
+                        : Units.last(timeline, new Units.CommandPattern(command, ignoresCase), until);
                 if (found != null) {
                     notes.add("stopping before the last archived " + command
                             + (until < 0 ? "" : " up to " + Moments.text(until)) + ", which ran at "

@@ -154,8 +154,10 @@ public final class Restorer {
         restore.retainFiles(base.files().stream().map(Manifest.RowFile::name).collect(Collectors.toSet()));
         DataFiles files = new DataFiles(archive);
         Path targetDir = restore.directory();
-        try (Prefetcher<Manifest.RowFile, Long> copies =
-                archive.prefetch(base.files(), file -> files.restore(file, targetDir.resolve(file.name())))) {
+        try (Prefetcher<Manifest.RowFile, Long> copies = new Prefetcher<>(
+                base.files(),
+                archive.storage().isRemote(),
+                file -> files.restore(file, targetDir.resolve(file.name())))) {
             long total = base.bytes();
             for (long copied = 0; copies.hasNext(); ) {
                 copied += copies.next();

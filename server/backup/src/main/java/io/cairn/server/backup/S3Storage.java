@@ -155,8 +155,8 @@ final class S3Storage implements Storage {
     }
 
     @Override
-    public void put(Path file, String name, Wanted wanted) throws IOException {
-        new S3Upload(client, location, name, file, partBytes).run(timeout, wanted);
+    public void put(Path file, String name, Cancellation cancellation) throws IOException {
+        new S3Upload(client, location, name, file, partBytes).run(timeout, cancellation);
     }
 
     @Override

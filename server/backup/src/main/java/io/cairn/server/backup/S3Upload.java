@@ -47,16 +47,14 @@ final class S3Upload {
         this.partBytes = partBytes;
     }
 
-    void run(TransferTimeout timeout, Wanted wanted) throws IOException {
+    void run(TransferTimeout timeout, Cancellation cancellation) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             long bytes = channel.size();
             FutureTask<Long> transfer = new FutureTask<>(() -> send(channel, bytes));
             Threads.startDaemon("upload", transfer);
             BooleanSupplier hasExpired = timeout.start(bytes);
             while (!hasEnded(transfer)) {
-                if (!wanted.isWanted()) {
-                    throw new InterruptedIOException("cancelled");
-                }
+                cancellation.check();
                 if (hasExpired.getAsBoolean()) {
                     throw new IOException("the upload of " + location.url(name) + " timed out: check the network and"
                             + " the S3 service, or raise archive-command-timeout");
@@ -137,11 +135,11 @@ final class S3Upload {
 
     /** The value of the header Content-MD5. */
     static String md5(byte[] bytes) {
-        return Base64.getEncoder().encodeToString(Sums.digest("MD5").digest(bytes));
+        return Base64.getEncoder().encodeToString(Checksums.digest("MD5").digest(bytes));
     }
 
     private static String md5(FileChannel channel, long from, long to) throws IOException {
-        MessageDigest digest = Sums.digest("MD5");
+        MessageDigest digest = Checksums.digest("MD5");
         try (InputStream in = new DigestInputStream(new Range(channel, from, to), digest)) {
             in.transferTo(OutputStream.nullOutputStream());
         }

@@ -63,7 +63,7 @@ interface Storage {
     }
 
     /** Stores a file atomically and durably. A file of the same name can only be an identical or a corrupt copy. */
-    void put(Path file, String name, Wanted wanted) throws IOException;
+    void put(Path file, String name, Cancellation cancellation) throws IOException;
 
     /** Stores a short text atomically and durably. */
     void put(String text, String name) throws IOException;

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Units implements AutoCloseable {
     /** A command to search for: its name, in any case, and its first arguments. */
-    record Wanted(List<String> words, boolean ignoresCase) {
-        static Wanted of(String command, boolean ignoresCase) {
-            return new Wanted(List.of(command.strip().split("\\s+")), ignoresCase);
+    record CommandPattern(List<String> words, boolean ignoresCase) {
+        CommandPattern(String command, boolean ignoresCase) {
+            this(List.of(command.strip().split("\\s+")), ignoresCase);
         }
 
         boolean matches(byte[][] args) {
@@ -43,9 +43,9 @@ final class Units implements AutoCloseable {
 
     private final ArchivedLog log;
     private final WalCommands commands;
-    private final List<byte[][]> unit = new ArrayList<>();
+    private final List<byte[][]> unit = new ArrayList<>(); // with MULTI and EXEC
     private int db;
-    private long start;
+    private long start; // the offset before the unit
 
     /** Reads a part up to an offset. Every part starts with a unit. */
     Units(LogPart part, long to) {
@@ -61,8 +61,7 @@ final class Units implements AutoCloseable {
         start = commands.position();
         boolean isInMulti = false;
         for (byte[][] args = commands.next(); args != null; args = commands.next()) {
-            String name =
-                    args.length == 0 ? "" : new String(args[0], StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
+            String name = name(args);
             unit.add(args);
             isInMulti = name.equals("multi") || isInMulti && !name.equals("exec");
             if (name.equals("select") && args.length == 2) {
@@ -75,33 +74,18 @@ final class Units implements AutoCloseable {
         return false;
     }
 
-    /** Its commands, with MULTI and EXEC. */
-    List<byte[][]> commands() {
-        return unit;
-    }
-
-    /** The offset before it. */
-    long start() {
-        return start;
-    }
-
     /** The offset after it. */
     long end() {
         return commands.position();
     }
 
-    /** The database that is selected after it. */
-    int db() {
-        return db;
-    }
-
     /** Whether it changes data or publishes a message. */
     boolean isOfClients() {
-        return unit.stream()
-                .map(args -> args.length == 0
-                        ? ""
-                        : new String(args[0], StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT))
-                .anyMatch(name -> !CONTROL_COMMANDS.contains(name));
+        return !unit.stream().map(Units::name).allMatch(CONTROL_COMMANDS::contains);
+    }
+
+    private static String name(byte[][] args) {
+        return args.length == 0 ? "" : new String(args[0], StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
     }
 
     LoggedUnit shown() throws IOException {
@@ -140,7 +124,7 @@ final class Units implements AutoCloseable {
      * The last unit after a timeline's first base backup that contains a command, up to a time unless that is negative;
      * null if there is none.
      */
-    static @Nullable Occurrence last(Timeline timeline, Wanted wanted, long untilMillis) throws IOException {
+    static @Nullable Occurrence last(Timeline timeline, CommandPattern pattern, long untilMillis) throws IOException {
         List<LogPart> parts = timeline.partsAfter(timeline.bases().get(0));
         for (int i = parts.size() - 1; i >= 0; i--) {
             LogPart part = parts.get(i);
@@ -150,10 +134,10 @@ final class Units implements AutoCloseable {
             Occurrence found = null;
             try (Units units = new Units(part, part.to())) {
                 while (units.next()) {
-                    if (units.start() >= timeline.from()
-                            && units.commands().stream().anyMatch(wanted::matches)
+                    if (units.start >= timeline.from()
+                            && units.unit.stream().anyMatch(pattern::matches)
                             && (untilMillis < 0 || units.millis() <= untilMillis)) {
-                        found = new Occurrence(units.start(), units.shown());
+                        found = new Occurrence(units.start, units.shown());
                     }
                 }
             }

@@ -50,11 +50,6 @@ public final class Verification {
         return catalog;
     }
 
-    /** The files that were ignored because they are not part of the archive. */
-    public List<ArchiveFile> strayFiles() throws IOException {
-        return archive.strayFiles();
-    }
-
     /** The number of files read. */
     public long files() {
         return files;
@@ -112,7 +107,8 @@ public final class Verification {
     /** Returns the files that do not exist. */
     private Set<ArchiveFile> run(Map<ArchiveFile, Check> checks, Listener listener) throws IOException {
         Set<ArchiveFile> absent = new HashSet<>();
-        try (Prefetcher<Check, Long> sizes = archive.prefetch(List.copyOf(checks.values()), Check::run)) {
+        try (Prefetcher<Check, Long> sizes =
+                new Prefetcher<>(List.copyOf(checks.values()), archive.storage().isRemote(), Check::run)) {
             for (ArchiveFile file : checks.keySet()) {
                 try {
                     bytes += sizes.next();

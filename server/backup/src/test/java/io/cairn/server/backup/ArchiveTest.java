@@ -47,7 +47,7 @@ final class ArchiveTest {
         LogPart former = sample.part(SampleArchive.history(10), ChainLink.unchained(0), 100, 200);
         LogPart present = sample.part(SampleArchive.history(300), ChainLink.unchained(0), 300, 400);
         Path unfinished = sample.write(Archive.partName(former) + Storage.UNFINISHED, "half");
-        Path rows = sample.write(Archive.rowsName(Sums.of("rows")) + Storage.UNFINISHED, "half");
+        Path rows = sample.write(Archive.rowsName(Checksums.of("rows")) + Storage.UNFINISHED, "half");
         sample.base(present, TAKEN);
         Pruning.run(archive, 1, TAKEN);
         assertFalse(former.file().exists());
@@ -108,8 +108,8 @@ final class ArchiveTest {
     /** The first data file is a pipe, so that the prune happens in the middle of the verification. */
     @Test
     void concurrentPruneDoesNotFailVerification() throws Exception {
-        Manifest.RowFile first = new Manifest.RowFile("OPTIONS-1", Sums.of("first"), 5);
-        Manifest.RowFile second = new Manifest.RowFile("OPTIONS-2", Sums.of("second"), 6);
+        Manifest.RowFile first = new Manifest.RowFile("OPTIONS-1", Checksums.of("first"), 5);
+        Manifest.RowFile second = new Manifest.RowFile("OPTIONS-2", Checksums.of("second"), 6);
         sample.standalone(TAKEN, first, second);
         sample.standalone(TAKEN + 1, second);
         sample.standalone(TAKEN + 2);
@@ -133,7 +133,8 @@ final class ArchiveTest {
     @Test
     void failedUploadLeavesNoPartialFile() throws IOException {
         ArchiveDestination destination = new ArchiveDestination(archive.storage());
-        assertThrows(IOException.class, () -> destination.put(dir, Archive.rowsName(Sums.of("rows")), () -> true));
+        assertThrows(
+                IOException.class, () -> destination.put(dir, Archive.rowsName(Checksums.of("rows")), () -> false));
         assertEquals(List.of(), archive.unfinishedRowFiles());
     }
 

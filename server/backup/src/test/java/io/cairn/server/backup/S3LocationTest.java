@@ -35,7 +35,7 @@ final class S3LocationTest {
                 "s3://backups/../secret",
                 "s3://backups/secret\n",
                 "http://127.0.0.1:99999/secret")) {
-            assertTrue(Archive.isUrl(url), url);
+            assertTrue(Locations.isUrl(url), url);
             String message = assertThrows(IOException.class, () -> S3Location.parse(url), url)
                     .getMessage();
             assertFalse(message.contains("secret"), message);

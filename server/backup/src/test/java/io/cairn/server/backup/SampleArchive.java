@@ -96,11 +96,11 @@ final class SampleArchive {
 
     /** Describes a data file with the given contents. */
     static Manifest.RowFile rows(String contents) {
-        return new Manifest.RowFile(contents + ".sst", Sums.of(contents), contents.length());
+        return new Manifest.RowFile(contents + ".sst", Checksums.of(contents), contents.length());
     }
 
     /** Adds a data file. */
     Path store(String contents) throws IOException {
-        return write(Archive.rowsName(Sums.of(contents)), contents);
+        return write(Archive.rowsName(Checksums.of(contents)), contents);
     }
 }

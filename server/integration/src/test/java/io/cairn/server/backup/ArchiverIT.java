@@ -42,7 +42,7 @@ final class ArchiverIT {
                 assertEquals(null, archiver.failure());
                 stallMillis.set(1);
                 Await.await("a stall", () -> archiver.failure() != null);
-                IOException refused = assertThrows(IOException.class, () -> archiver.flush(true, () -> true));
+                IOException refused = assertThrows(IOException.class, () -> archiver.flush(true, () -> false));
                 assertTrue(refused.getMessage().contains("has not responded"), refused.getMessage());
                 Files.createFile(data.resolve("go"));
                 Await.await("it recovers", () -> archiver.progress() != null && archiver.failure() == null);

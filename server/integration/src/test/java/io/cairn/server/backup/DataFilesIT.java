@@ -104,7 +104,9 @@ final class DataFilesIT {
     /** Adds a later base backup with the present contents of a file, as earlier releases did. */
     private void archiveWithoutVerifying(Manifest base, Path file) throws IOException {
         Manifest.RowFile corrupt = new Manifest.RowFile(
-                file.getFileName().toString(), Sums.of(ArchiveFile.local(file), Sums.Pace.FAST), Files.size(file));
+                file.getFileName().toString(),
+                Checksums.of(ArchiveFile.local(file), Checksums.Pace.FAST),
+                Files.size(file));
         List<Manifest.RowFile> files = new ArrayList<>(base.files());
         files.replaceAll(each -> each.name().equals(corrupt.name()) ? corrupt : each);
         Manifest later = new Manifest(

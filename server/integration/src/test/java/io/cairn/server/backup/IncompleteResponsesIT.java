@@ -29,7 +29,7 @@ final class IncompleteResponsesIT {
     }
 
     private static Storage storage(MockService service) throws IOException {
-        return Archive.storageAt(service.url() + "/bucket", TransferTimeout.NONE);
+        return Locations.storage(service.url() + "/bucket", TransferTimeout.NONE);
     }
 
     /** Cuts the response within the headers, after them and within the body, with and without its Content-Length. */

@@ -54,7 +54,7 @@ final class S3StorageIT {
             byte[] bytes = new byte[size];
             new Random(size).nextBytes(bytes);
             String name = "rows/" + size;
-            storage.put(Files.write(directory.resolve("file"), bytes), name, () -> true);
+            storage.put(Files.write(directory.resolve("file"), bytes), name, () -> false);
             assertEquals(size, storage.size(name));
             try (InputStream in = storage.read(name)) {
                 assertArrayEquals(bytes, in.readAllBytes());
@@ -80,11 +80,11 @@ final class S3StorageIT {
     void anUploadToAnUnresponsiveServiceTimesOutAndCanBeCancelled() throws IOException {
         Path file = Files.writeString(directory.resolve("file"), "text");
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-            Storage stuck = Archive.storageAt(
+            Storage stuck = Locations.storage(
                     "http://127.0.0.1:" + silent.getLocalPort() + "/backups",
                     TransferTimeout.of(Clock.SYSTEM, () -> 1));
-            assertThrows(InterruptedIOException.class, () -> stuck.put(file, "name", () -> false));
-            IOException late = assertThrows(IOException.class, () -> stuck.put(file, "name", () -> true));
+            assertThrows(InterruptedIOException.class, () -> stuck.put(file, "name", () -> true));
+            IOException late = assertThrows(IOException.class, () -> stuck.put(file, "name", () -> false));
             assertTrue(late.getMessage().contains("timed out"), late.getMessage());
         }
     }
@@ -93,8 +93,8 @@ final class S3StorageIT {
     void theFilesOfABaseBackupSurviveAPruneAndAFailedAttempt() throws IOException {
         Archive archive = Archive.make(storage);
         Destination destination = new ArchiveDestination(storage);
-        Manifest.RowFile rows = new Manifest.RowFile("1.sst", Sums.of("rows"), 4);
-        destination.beginBase(7, () -> true).close();
+        Manifest.RowFile rows = new Manifest.RowFile("1.sst", Checksums.of("rows"), 4);
+        destination.beginBase(7, () -> false).close();
         storage.put("rows", Archive.rowsName(rows.sum()));
         assertEquals(1, Pruning.run(archive, 1, Long.MAX_VALUE).pending().size());
         destination.aborted();

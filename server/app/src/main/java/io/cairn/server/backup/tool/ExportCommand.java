@@ -1,7 +1,7 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.engine.resp.RequestEncoder;
-import io.cairn.server.backup.Archive;
+import io.cairn.server.backup.Locations;
 import io.cairn.server.backup.RestoredData;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.execution.Worker;
@@ -80,7 +80,7 @@ final class ExportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (Archive.isUrl(directory)) {
+        if (Locations.isUrl(directory)) {
             throw new ToolException(
                     "export reads a data directory, not an archive",
                     "restore the archive first, and export from there");

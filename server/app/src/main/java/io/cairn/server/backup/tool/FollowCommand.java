@@ -1,7 +1,7 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.server.Main;
-import io.cairn.server.backup.Archive;
+import io.cairn.server.backup.Locations;
 import io.cairn.server.launch.LaunchTool;
 import io.cairn.server.tool.Examples;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ final class FollowCommand implements Callable<Integer> {
 
     /** The replica's directives. It listens only on a Unix socket in its data directory. */
     List<String> directives() {
-        boolean isUrl = Archive.isUrl(location);
+        boolean isUrl = Locations.isUrl(location);
         if (isUrl && directory == null) {
             throw new IllegalArgumentException(
                     "the archive is a URL, so the replica has no default data directory: specify --dir");

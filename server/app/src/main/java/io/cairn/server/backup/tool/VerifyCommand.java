@@ -1,5 +1,6 @@
 package io.cairn.server.backup.tool;
 
+import io.cairn.server.backup.Archive;
 import io.cairn.server.backup.Timeline;
 import io.cairn.server.backup.Verification;
 import io.cairn.server.tool.Console;
@@ -34,11 +35,12 @@ final class VerifyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        Archive opened = archive.open();
         Verification found;
         try (ProgressDisplay progress = new ProgressDisplay(console)) {
-            found = Verification.of(archive.open(), (files, ofFiles) -> progress.show("verifying", files, ofFiles));
+            found = Verification.of(opened, (files, ofFiles) -> progress.show("verifying", files, ofFiles));
         }
-        found.strayFiles().forEach(file -> console.say("ignored " + file + ", which is not part of the archive"));
+        opened.strayFiles().forEach(file -> console.say("ignored " + file + ", which is not part of the archive"));
         found.catalog().warnings().forEach(console::say);
         if (json.isSet()) {
             console.json(Json.object("files", found.files(), "bytes", found.bytes(), "errors", found.faults()));

@@ -13,10 +13,10 @@ import java.util.HexFormat;
  *
  * <p><i>Immutable.</i>
  */
-final class Sums {
+final class Checksums {
     private static final int BUFFER_BYTES = 256 << 10;
 
-    private Sums() {}
+    private Checksums() {}
 
     /** Called after each chunk, so that the caller can throttle. */
     interface Pace {
