@@ -2,7 +2,7 @@ package io.cairn.server.inspect;
 
 import io.cairn.engine.inspect.Escapes;
 import io.cairn.engine.inspect.LoggedCommand;
-import io.cairn.server.backup.Moments;
+import io.cairn.server.backup.archive.Moments;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

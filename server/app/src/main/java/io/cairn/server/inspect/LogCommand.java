@@ -2,7 +2,7 @@ package io.cairn.server.inspect;
 
 import io.cairn.engine.inspect.LoggedCommand;
 import io.cairn.engine.inspect.WalFollower;
-import io.cairn.server.backup.TimeParser;
+import io.cairn.server.backup.restore.TimeParser;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;

@@ -1,5 +1,14 @@
 package io.cairn.server.backup;
 
+import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.archive.CorruptBackupException;
+import io.cairn.server.backup.archive.LogPart;
+import io.cairn.server.backup.archive.Manifest;
+import io.cairn.server.backup.archive.Moments;
+import io.cairn.server.backup.archive.Pruning;
+import io.cairn.server.backup.storage.ArchiveFile;
+import io.cairn.server.backup.storage.Cancellation;
+import io.cairn.server.backup.storage.Storage;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

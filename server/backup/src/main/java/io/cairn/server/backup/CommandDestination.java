@@ -1,5 +1,10 @@
 package io.cairn.server.backup;
 
+import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.archive.Manifest;
+import io.cairn.server.backup.storage.Cancellation;
+import io.cairn.server.backup.storage.DurableFiles;
+import io.cairn.server.backup.storage.TransferTimeout;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,12 +1,14 @@
 package io.cairn.server.backup;
 
+import io.cairn.server.backup.archive.Manifest;
+import io.cairn.server.backup.storage.Cancellation;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the files of an {@link Archive} are sent: a {@link Storage}, or the operator's {@code archive-command}. A
+ * Where the files of an {@code Archive} are sent: a {@code Storage}, or the operator's {@code archive-command}. A
  * command cannot be asked what it has stored, so the defaults describe a destination that is write-only.
  *
  * <p><i>Thread-safe.</i>

@@ -1,6 +1,14 @@
 package io.cairn.server.backup;
 
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.archive.CorruptBackupException;
+import io.cairn.server.backup.archive.Lines;
+import io.cairn.server.backup.archive.Moments;
+import io.cairn.server.backup.storage.ArchiveFile;
+import io.cairn.server.backup.storage.Cancellation;
+import io.cairn.server.backup.storage.DurableFiles;
+import io.cairn.server.backup.storage.Storage;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,5 +1,11 @@
 package io.cairn.server.backup;
 
+import io.cairn.server.backup.archive.ChainLink;
+import io.cairn.server.backup.archive.Lines;
+import io.cairn.server.backup.archive.Manifest;
+import io.cairn.server.backup.archive.Moments;
+import io.cairn.server.backup.storage.ArchiveFile;
+import io.cairn.server.backup.storage.DurableFiles;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;

@@ -1,8 +1,6 @@
 /**
- * Online backup and point-in-time restore. An {@link io.cairn.server.backup.Archive} holds base backups and the WAL
- * that follows them, in immutable files. {@link io.cairn.server.backup.BackupService} writes it,
- * {@link io.cairn.server.backup.Catalog} arranges its contents in timelines, and
- * {@link io.cairn.server.backup.Restorer} creates a data directory from it.
+ * Takes base backups and archives the WAL, to a storage or with a command. {@link io.cairn.server.backup.BackupService}
+ * is the entry point. The subpackages, from the bottom up, are {@code storage}, {@code archive} and {@code restore}.
  */
 @NullMarked
 package io.cairn.server.backup;

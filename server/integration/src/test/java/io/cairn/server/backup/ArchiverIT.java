@@ -7,14 +7,25 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.archive.CorruptBackupException;
+import io.cairn.server.backup.archive.Manifest;
+import io.cairn.server.backup.archive.Pruning;
+import io.cairn.server.backup.storage.Checksums;
+import io.cairn.server.backup.storage.Locations;
+import io.cairn.server.backup.storage.Storage;
+import io.cairn.server.backup.storage.TransferTimeout;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.server.replay.FileCommands;
 import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.S3Server;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,5 +78,28 @@ final class ArchiverIT {
         CommandDestination.withoutSecrets(builder);
         assertFalse(builder.environment().containsValue("secret"));
         assertEquals("backup", builder.environment().get("AWS_PROFILE"));
+    }
+
+    @Test
+    void theFilesOfABaseBackupInABucketSurviveAPruneAndAFailedAttempt(@TempDir Path root) throws IOException {
+        try (S3Server s3 = new S3Server(root)) {
+            Storage storage = Locations.storage(s3.url("a"), TransferTimeout.NONE);
+            Archive archive = Archive.make(storage);
+            Destination destination = new ArchiveDestination(storage);
+            Manifest.RowFile rows = new Manifest.RowFile("1.sst", Checksums.of("rows"), 4);
+            destination.beginBase(7, () -> false).close();
+            storage.put("rows", Archive.rowsName(rows.sum()));
+            assertEquals(1, Pruning.run(archive, 1, Long.MAX_VALUE).pending().size());
+            destination.aborted();
+            assertTrue(destination.has(rows));
+
+            Manifest.Lineage lineage = new Manifest.Lineage("", null, "", 7);
+            Manifest base =
+                    new Manifest(2, 7, 0, lineage, WalIdentity.of("id"), 0, 0, 16, false, "1", 0, List.of(rows));
+            destination.requireStored(base);
+            storage.delete(Archive.rowsName(rows.sum())); // by a prune that had not seen the announcement yet
+            assertFalse(destination.has(rows));
+            assertThrows(CorruptBackupException.class, () -> destination.requireStored(base));
+        }
     }
 }

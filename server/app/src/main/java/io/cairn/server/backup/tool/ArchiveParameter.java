@@ -1,6 +1,6 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.backup.Archive;
+import io.cairn.server.backup.archive.Archive;
 import java.io.IOException;
 import picocli.CommandLine.Parameters;
 

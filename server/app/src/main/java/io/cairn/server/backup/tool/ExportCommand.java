@@ -1,8 +1,8 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.engine.resp.RequestEncoder;
-import io.cairn.server.backup.Locations;
-import io.cairn.server.backup.RestoredData;
+import io.cairn.server.backup.restore.RestoredData;
+import io.cairn.server.backup.storage.Locations;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.execution.Worker;
 import io.cairn.server.tool.Console;

@@ -1,7 +1,7 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.server.Main;
-import io.cairn.server.backup.Locations;
+import io.cairn.server.backup.storage.Locations;
 import io.cairn.server.launch.LaunchTool;
 import io.cairn.server.tool.Examples;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.backup.Catalog;
-import io.cairn.server.backup.Manifest;
-import io.cairn.server.backup.Moments;
-import io.cairn.server.backup.Timeline;
+import io.cairn.server.backup.archive.Catalog;
+import io.cairn.server.backup.archive.Manifest;
+import io.cairn.server.backup.archive.Moments;
+import io.cairn.server.backup.archive.Timeline;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.Json;

@@ -1,6 +1,6 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.backup.Restorer;
+import io.cairn.server.backup.restore.Restorer;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.ProgressLine;
 

@@ -1,7 +1,7 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.backup.ArchiveFile;
-import io.cairn.server.backup.Pruning;
+import io.cairn.server.backup.archive.Pruning;
+import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.Json;

@@ -1,11 +1,11 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.server.backup.Expiring;
-import io.cairn.server.backup.Manifest;
-import io.cairn.server.backup.Moments;
-import io.cairn.server.backup.Restorer;
-import io.cairn.server.backup.Target;
+import io.cairn.server.backup.archive.Manifest;
+import io.cairn.server.backup.archive.Moments;
+import io.cairn.server.backup.restore.Expiring;
+import io.cairn.server.backup.restore.Restorer;
+import io.cairn.server.backup.restore.Target;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.server.execution.Worker;
 import io.cairn.server.tool.Console;

@@ -1,8 +1,8 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.backup.LoggedUnit;
-import io.cairn.server.backup.LoggedUnits;
-import io.cairn.server.backup.Moments;
+import io.cairn.server.backup.archive.Moments;
+import io.cairn.server.backup.restore.LoggedUnit;
+import io.cairn.server.backup.restore.LoggedUnits;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.JsonOption;

@@ -1,8 +1,8 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.backup.Moments;
-import io.cairn.server.backup.Target;
-import io.cairn.server.backup.TimeParser;
+import io.cairn.server.backup.archive.Moments;
+import io.cairn.server.backup.restore.Target;
+import io.cairn.server.backup.restore.TimeParser;
 import io.cairn.server.tool.Console;
 import io.cairn.wal.time.Clock;
 import java.time.Instant;

@@ -1,8 +1,8 @@
 package io.cairn.server.backup.tool;
 
-import io.cairn.server.backup.Archive;
-import io.cairn.server.backup.Timeline;
-import io.cairn.server.backup.Verification;
+import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.archive.Timeline;
+import io.cairn.server.backup.archive.Verification;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.Json;

@@ -1,0 +1,284 @@
+package io.cairn.server.backup.archive;
+
+import io.cairn.server.backup.storage.ArchiveFile;
+import io.cairn.server.backup.storage.DurableFiles;
+import io.cairn.server.backup.storage.Locations;
+import io.cairn.server.backup.storage.Storage;
+import io.cairn.server.backup.storage.TransferTimeout;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Base backups and archived WAL, in a directory or on object storage.
+ *
+ * <pre>
+ *   CAIRN-BACKUP                          'cairn backup 1' LF
+ *   OWNER                                 the server that writes to it; readers ignore it
+ *   bases/TIME-CHECKSUM                   the {@link Manifest} of a base backup
+ *   rows/SHA-256                          a data file of one or more base backups
+ *   log/HISTORY/OFFSET-CHECKSUM.log.lz4   a {@link LogPart}
+ *   pending/SEQUENCE                      announces a base backup whose writer cannot take the lock:
+ *                                         archive-command, or a server that writes to a bucket
+ *   LOCK                                  locked while a base backup is written or the archive is pruned
+ * </pre>
+ *
+ * <p>A name identifies the contents of its file, so a destination that overwrites files loses nothing. Names of format
+ * version 1 lack the checksum. Files with any other name, such as the temporary files of rsync, are neither read nor
+ * deleted.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class Archive {
+    public static final String BASES = "bases";
+    static final String ROWS = "rows";
+    static final String LOG = "log";
+    static final String PENDING = "pending";
+
+    /** The command that makes a server the owner of an archive, which errors name as their remedy. */
+    public static final String CLAIM_COMMAND = "cairn backup claim";
+
+    public static final String MARK = "CAIRN-BACKUP";
+    private static final String KIND = "cairn backup";
+    private static final int VERSION = 1;
+    private static final String LOCK = "LOCK";
+
+    /** The contents of the file {@link #MARK}. */
+    public static final String MARK_TEXT = KIND + " " + VERSION + "\n";
+
+    /** The contents of an announcement. */
+    public static final String PENDING_TEXT = "cairn pending 1\n";
+
+    private static final Pattern BASE_NAME = Pattern.compile(Moments.FILE_NAME_REGEX + "(-[0-9a-f]{8})?");
+    private static final Pattern HISTORY_NAME = Pattern.compile(Moments.FILE_NAME_REGEX + "-[0-9a-f]{8}");
+    private static final Pattern ROWS_NAME = Pattern.compile("[0-9a-f]{64}");
+    private static final Pattern PENDING_NAME = Pattern.compile("[0-9]{1,18}");
+
+    private final Storage storage;
+
+    private Archive(Storage storage) {
+        this.storage = storage;
+    }
+
+    /** Opens an existing archive, given its directory or URL. */
+    public static Archive open(String location) throws IOException {
+        return open(Locations.storage(location, TransferTimeout.NONE));
+    }
+
+    public static Archive open(Storage storage) throws IOException {
+        return open(storage, "check the location of the archive");
+    }
+
+    /** @param remedy the advice if there is no archive */
+    public static Archive open(Storage storage, String remedy) throws IOException {
+        if (!isMarked(storage)) {
+            boolean exists = storage.isRemote() || new ArchiveFile(storage, "").exists();
+            throw new IOException(storage.describe("")
+                    + (exists ? " holds no backups: it has no file " + MARK : " does not exist")
+                    + "; " + remedy);
+        }
+        return new Archive(storage);
+    }
+
+    /** Opens an archive, or creates one at a location that is empty apart from hidden files. */
+    public static Archive make(String location) throws IOException {
+        return make(Locations.storage(location, TransferTimeout.NONE));
+    }
+
+    public static Archive make(Storage storage) throws IOException {
+        if (!isMarked(storage)) {
+            storage.create();
+            if (!storage.list("").stream()
+                    .allMatch(entry -> entry.name().matches("[.].*|lost[+]found|" + MARK + DurableFiles.NEXT))) {
+                throw new IOException(storage.describe("") + " is not empty, and holds no backups: choose another one");
+            }
+            storage.put(MARK_TEXT, MARK);
+        }
+        return open(storage);
+    }
+
+    /** Whether the file {@link #MARK} exists. Fails if it is corrupt or of a newer version. */
+    private static boolean isMarked(Storage storage) throws IOException {
+        ArchiveFile mark = new ArchiveFile(storage, MARK);
+        String text;
+        try {
+            text = mark.text();
+        } catch (NoSuchFileException e) {
+            return false;
+        }
+        Lines.parse(mark, text, KIND, VERSION);
+        if (!text.equals(MARK_TEXT)) {
+            throw new CorruptBackupException(mark, "is damaged");
+        }
+        return true;
+    }
+
+    /** The absolute path or the URL. */
+    public String location() {
+        return storage.locate("");
+    }
+
+    public Storage storage() {
+        return storage;
+    }
+
+    // ---- names
+
+    public ArchiveFile file(String name) {
+        return new ArchiveFile(storage, name);
+    }
+
+    ArchiveFile manifest(String base) {
+        return file(BASES + "/" + base);
+    }
+
+    ArchiveFile rows(Manifest.RowFile rows) {
+        return file(rowsName(rows.sum()));
+    }
+
+    /** The end of a history's name, which the successive histories of one server share. */
+    public static String writerOf(String history) {
+        return history.substring(history.lastIndexOf('-') + 1);
+    }
+
+    public static String pendingName(long sequence) {
+        return PENDING + "/" + sequence;
+    }
+
+    public static String manifestName(Manifest base) {
+        return BASES + "/" + base.name();
+    }
+
+    public static String rowsName(String sum) {
+        return ROWS + "/" + sum;
+    }
+
+    public static String partName(LogPart part) {
+        return partName(part.history(), part.from(), part.checksum());
+    }
+
+    static String partName(String history, long from, String checksum) {
+        return LOG + "/" + history + "/" + LogPart.fileName(from, checksum);
+    }
+
+    // ---- listings, sorted by name
+
+    public List<ArchiveFile> manifests() throws IOException {
+        return list(BASES, BASE_NAME.asMatchPredicate());
+    }
+
+    List<ArchiveFile> rowFiles() throws IOException {
+        return list(ROWS, ROWS_NAME.asMatchPredicate());
+    }
+
+    /** Data files whose copy is in progress or was interrupted. */
+    List<ArchiveFile> unfinishedRowFiles() throws IOException {
+        return list(ROWS, name -> name.matches(ROWS_NAME.pattern() + Pattern.quote(Storage.UNFINISHED)));
+    }
+
+    public List<ArchiveFile> pending() throws IOException {
+        return list(PENDING, PENDING_NAME.asMatchPredicate());
+    }
+
+    public List<String> histories() throws IOException {
+        return list(LOG, HISTORY_NAME.asMatchPredicate()).stream()
+                .map(ArchiveFile::name)
+                .toList();
+    }
+
+    public List<ArchiveFile> partFiles(String history) throws IOException {
+        return list(LOG + "/" + history, LogPart.NAME.asMatchPredicate());
+    }
+
+    /** The files in the archive's subdirectories that are not part of it. */
+    public List<ArchiveFile> strayFiles() throws IOException {
+        List<ArchiveFile> stray = new ArrayList<>();
+        stray.addAll(list(BASES, BASE_NAME.asMatchPredicate().negate()));
+        stray.addAll(list(ROWS, ROWS_NAME.asMatchPredicate().negate()));
+        stray.addAll(list(LOG, HISTORY_NAME.asMatchPredicate().negate()));
+        for (String history : histories()) {
+            stray.addAll(
+                    list(LOG + "/" + history, LogPart.NAME.asMatchPredicate().negate()));
+        }
+        stray.removeIf(file -> file.name().endsWith(Storage.UNFINISHED));
+        return stray;
+    }
+
+    private List<ArchiveFile> list(String directory, Predicate<String> names) throws IOException {
+        return storage.list(directory).stream()
+                .map(entry -> new ArchiveFile(storage, entry))
+                .filter(file -> names.test(file.name()))
+                .sorted(Comparator.comparing(ArchiveFile::name))
+                .toList();
+    }
+
+    // ---- reading
+
+    /** Reads a manifest and checks that it has the right name. */
+    public Manifest base(ArchiveFile manifest) throws IOException {
+        Manifest base = Manifest.read(manifest);
+        if (!base.name().equals(manifest.name())) {
+            throw new CorruptBackupException(manifest, "has the wrong contents: it describes " + base.name());
+        }
+        return base;
+    }
+
+    /** Reads the header of a WAL part and checks that it has the right name. */
+    public LogPart part(String history, ArchiveFile file) throws IOException {
+        LogPart part = LogPart.read(file, LogPart.checksumOf(file));
+        if (!part.history().equals(history) || part.from() != LogPart.fromOf(file)) {
+            throw new CorruptBackupException(
+                    file, "has the wrong contents: it holds history " + part.history() + " from offset " + part.from());
+        }
+        return part;
+    }
+
+    /** Checks that the data files of a base backup exist; returns them by name. */
+    public Map<String, ArchiveFile> requireFiles(Manifest base) throws IOException {
+        Map<String, ArchiveFile> stored = new HashMap<>();
+        list(ROWS, name -> true).forEach(file -> stored.put(file.name(), file));
+        for (Manifest.RowFile file : base.files()) {
+            if (!stored.containsKey(file.sum())) {
+                throw missing(file, base);
+            }
+        }
+        return stored;
+    }
+
+    /** Checks that the data files of a base backup exist and have the right sizes. */
+    public void requireComplete(Manifest base) throws IOException {
+        Map<String, ArchiveFile> stored = requireFiles(base);
+        for (Manifest.RowFile file : base.files()) {
+            long bytes = Objects.requireNonNull(stored.get(file.sum())).size();
+            if (bytes != file.bytes()) {
+                throw new CorruptBackupException(
+                        rows(file),
+                        "is damaged: it has " + bytes + " bytes, and base backup " + base.name() + " needs "
+                                + file.bytes());
+            }
+        }
+    }
+
+    CorruptBackupException missing(Manifest.RowFile file, Manifest base) {
+        return new CorruptBackupException(rows(file), "is missing: base backup " + base.name() + " needs it");
+    }
+
+    /**
+     * Locks the archive against base backups and pruning; returns null if its storage has no locks.
+     *
+     * @throws IOException if it is locked already, or is not writable
+     */
+    @Nullable
+    public Closeable lock() throws IOException {
+        return storage.lock(LOCK);
+    }
+}

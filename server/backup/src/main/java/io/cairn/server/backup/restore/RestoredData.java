@@ -1,0 +1,129 @@
+package io.cairn.server.backup.restore;
+
+import static io.cairn.server.command.TextBytes.ascii;
+
+import io.cairn.engine.Engine;
+import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.server.command.Reply;
+import io.cairn.server.config.Configuration;
+import io.cairn.server.config.EngineSettings;
+import io.cairn.server.persistence.DumpFile;
+import io.cairn.server.replay.FileCommands;
+import io.cairn.wal.time.Clock;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+
+/**
+ * Exports keys from a data directory that no server is using.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+public final class RestoredData implements Closeable {
+    /** The time at which keys are read, so that expired ones are visible too. */
+    private static final long LONG_AGO_MILLIS = 1;
+
+    /** Receives commands. */
+    public interface Sink {
+        /** Receives one command. */
+        void take(byte[]... args) throws IOException;
+    }
+
+    /**
+     * The result of an export.
+     *
+     * @param keys the number of keys exported
+     * @param expired the number of matching keys that were skipped because they have expired
+     */
+    public record Exported(long keys, long expired) {}
+
+    private final Configuration configuration;
+    private final Engine engine;
+
+    private RestoredData(Configuration configuration, Engine engine) {
+        this.configuration = configuration;
+        this.engine = engine;
+    }
+
+    /** Opens an existing data directory. */
+    public static RestoredData open(Configuration configuration) throws IOException {
+        EngineOptions options = new EngineSettings(configuration).options();
+        Path current = options.directory().resolve("CURRENT");
+        // If neither exists nor notExists holds, the directory is unreadable, which opening it reports.
+        if (Files.notExists(current) || Files.isRegularFile(options.directory())) {
+            throw new IOException(options.directory() + " is not a data directory");
+        }
+        return new RestoredData(configuration, Engine.open(options, FileCommands.ofLog(), SnapshotSource.NONE));
+    }
+
+    /**
+     * Emits commands that recreate the matching keys of all databases. Expired keys are skipped: restoring one would
+     * delete the target's key.
+     */
+    public Exported each(byte[] pattern, Sink sink) throws IOException {
+        long keys = 0;
+        long expired = 0;
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
+        for (int db = 0; db < engine.keyspace().state().databases(); db++) {
+            if (engine.keyspace().state().keys(db) == 0) {
+                continue;
+            }
+            boolean isSelected = false;
+            for (Reply name : ((Reply.Array) answer(batch, db, ascii("KEYS"), pattern)).items()) {
+                byte[] key = bytes(name);
+                long due = ((Reply.Int) answer(batch, db, ascii("PEXPIRETIME"), key)).value();
+                if (due > 0 && due <= engine.clock().wallMillis()) {
+                    expired++;
+                    continue;
+                }
+                if (!isSelected) {
+                    sink.take(ascii("SELECT"), ascii(Integer.toString(db)));
+                    isSelected = true;
+                }
+
+                byte[] value = bytes(answer(batch, db, ascii("DUMP"), key));
+                sink.take(
+                        ascii("RESTORE"),
+                        key,
+                        ascii(Long.toString(Math.max(0, due))),
+                        value,
+                        ascii("REPLACE"),
+                        ascii("ABSTTL"));
+                keys++;
+            }
+        }
+        return new Exported(keys, expired);
+    }
+
+    private static Reply answer(CommittableBatch batch, int db, byte[]... args) {
+        batch.begin(LONG_AGO_MILLIS);
+        try {
+            return FileCommands.answer(batch, db, args);
+        } finally {
+            batch.abandon();
+        }
+    }
+
+    private static byte[] bytes(Reply reply) {
+        Reply.Bulk bulk = (Reply.Bulk) reply;
+        return Arrays.copyOfRange(bulk.bytes(), bulk.from(), bulk.to());
+    }
+
+    /** Writes all keys to a dump file; returns their number. */
+    public long dump(Path file) throws IOException {
+        try (Checkpoint checkpoint = engine.checkpoint()) {
+            new DumpFile(configuration, Clock.SYSTEM).write(checkpoint, file);
+            return checkpoint.keys();
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        engine.close();
+    }
+}

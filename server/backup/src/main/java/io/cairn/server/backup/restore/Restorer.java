@@ -1,0 +1,290 @@
+package io.cairn.server.backup.restore;
+
+import static io.cairn.server.command.TextBytes.ascii;
+
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Divergence;
+import io.cairn.engine.offline.DirectoryRestore;
+import io.cairn.engine.replay.CommandApplier;
+import io.cairn.engine.replay.CommandExecutor;
+import io.cairn.engine.replay.UnitFailedException;
+import io.cairn.engine.replay.WalCommands;
+import io.cairn.engine.resp.ProtocolException;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.StoreFullException;
+import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.archive.Catalog;
+import io.cairn.server.backup.archive.CorruptBackupException;
+import io.cairn.server.backup.archive.DataFiles;
+import io.cairn.server.backup.archive.Manifest;
+import io.cairn.server.backup.storage.Prefetcher;
+import io.cairn.server.replay.FileCommands;
+import io.cairn.wal.time.Clock;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Restores an archive into an empty directory: copies a base backup, then replays the WAL up to the recovery target.
+ * Each command runs with the timestamp of its record as the current time.
+ *
+ * <p><i>Confined to the restoring thread.</i>
+ */
+public final class Restorer {
+    private static final int COLLECT_INTERVAL_BYTES = 16 << 20;
+    private static final String NO_SPACE = "No space left on device"; // the operating system's message
+
+    /** Receives progress reports. */
+    public interface Listener {
+        /** A message for the user. */
+        void say(String text);
+
+        /** Reports how much of the base backup has been copied. */
+        default void copied(long bytes, long ofBytes) {}
+
+        /** Reports how much of the WAL has been replayed. */
+        default void ran(long bytes, long ofBytes) {}
+    }
+
+    /**
+     * What was restored.
+     *
+     * <p><i>Immutable.</i>
+     *
+     * @param keys the number of keys, including those that have expired since
+     * @param offset the WAL offset that was reached
+     * @param momentMillis the time that the data corresponds to
+     * @param expired the number of keys and hash fields that have expired since that time
+     */
+    public record Result(long keys, long offset, long momentMillis, long expired) {}
+
+    private final Archive archive;
+    private final Clock clock;
+    private final Listener listener;
+    private long collectedAt;
+
+    /** Creates a restorer for an archive. */
+    public Restorer(Archive archive, Clock clock, Listener listener) {
+        this.archive = archive;
+        this.clock = clock;
+        this.listener = listener;
+    }
+
+    /**
+     * Restores up to a target.
+     *
+     * @param options the engine options of the new data directory, given the base backup
+     * @throws IOException if it fails; no server starts from the directory then
+     */
+    public Result restore(Target target, Function<Manifest, EngineOptions> options, Expiring expiring)
+            throws IOException {
+        try {
+            return planAndRestore(target, options, expiring);
+        } catch (CorruptBackupException e) {
+            throw new IOException(
+                    e.getMessage() + "; replace it from a copy of the archive, or choose a --base or target that does"
+                            + " not need it",
+                    e);
+        }
+    }
+
+    private Result planAndRestore(Target target, Function<Manifest, EngineOptions> options, Expiring expiring)
+            throws IOException {
+        RestorePlan plan = RestorePlanner.plan(Catalog.read(archive), target, clock.wallMillis());
+        Manifest base = plan.base();
+        EngineOptions into = options.apply(base);
+        DirectoryRestore.requireFree(into.directory());
+        requireSpace(base, into.directory());
+        plan.notes().forEach(listener::say);
+        listener.say("restoring base backup " + base.name() + " and " + plan.logBytes() + " bytes of log, up to offset "
+                + plan.position());
+        String what = archive.storage().canonical() + "\n" + plan.id() + "\n" + expiring + "\n";
+        try (DirectoryRestore restore = DirectoryRestore.open(into, what)) {
+            try {
+                return restore(restore, plan, expiring);
+            } catch (CorruptBackupException e) {
+                restore.discard();
+                throw e;
+            }
+        } catch (IOException | StorageException e) {
+            if (isDiskFull(e)) {
+                throw new IOException(
+                        "directory " + into.directory() + " has too little free space: free some, and run this again ("
+                                + e.getMessage() + ")",
+                        e);
+            }
+            throw e;
+        }
+    }
+
+    private static boolean isDiskFull(Exception e) {
+        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+            if (cause instanceof StoreFullException
+                    || String.valueOf(cause.getMessage()).contains(NO_SPACE)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static void requireSpace(Manifest base, Path directory) throws IOException {
+        long usable = DirectoryRestore.spaceBytes(directory);
+        if (usable < base.bytes()) {
+            throw new IOException("directory " + directory + " has too little free space: " + (usable >> 20)
+                    + " MB are free, the base backup needs " + (base.bytes() >> 20) + " MB");
+        }
+    }
+
+    private Result restore(DirectoryRestore restore, RestorePlan plan, Expiring expiring) throws IOException {
+        if (restore.left() != DirectoryRestore.Leftover.NOTHING) {
+            listener.say("resuming an interrupted restore");
+        }
+        if (restore.left() != DirectoryRestore.Leftover.ROWS) {
+            copy(plan.base(), restore);
+        }
+        AppliedState state = restore.rows();
+        CommandExecutor executor = FileCommands.ofLog();
+        CommittableBatch batch = new CommittableBatch(restore.context(), true);
+        run(restore, plan, batch, executor);
+        reportSkipped(restore.context().keyspace().divergence());
+        long offset = state.offset();
+        long expired = new Expiry(restore, batch, executor, expiring, plan.momentMillis(), clock.wallMillis()).apply();
+        return new Result(restore.finish(), offset, plan.momentMillis(), expired);
+    }
+
+    /** Keeps each file of an earlier attempt that has the right contents, even if that had another target. */
+    private void copy(Manifest base, DirectoryRestore restore) throws IOException {
+        restore.retainFiles(base.files().stream().map(Manifest.RowFile::name).collect(Collectors.toSet()));
+        DataFiles files = new DataFiles(archive);
+        Path targetDir = restore.directory();
+        try (Prefetcher<Manifest.RowFile, Long> copies = new Prefetcher<>(
+                base.files(),
+                archive.storage().isRemote(),
+                file -> files.restore(file, targetDir.resolve(file.name())))) {
+            long total = base.bytes();
+            for (long copied = 0; copies.hasNext(); ) {
+                copied += copies.next();
+                listener.copied(copied, total);
+            }
+        }
+    }
+
+    private void run(DirectoryRestore restore, RestorePlan plan, CommittableBatch batch, CommandExecutor executor)
+            throws IOException {
+        AppliedState state = restore.context().keyspace().state();
+        long from = state.offset();
+        CommandApplier applier = new CommandApplier(batch, executor, (offset, isSynced) -> {}, from, state.streamDb());
+        long now = 0;
+        ArchivedLog log = new ArchivedLog(plan.parts(), from, plan.position());
+        try (WalCommands commands = new WalCommands(log)) {
+            applier.prefetchFrom(commands::upcoming);
+            for (byte[][] args = commands.next(); args != null; args = commands.next()) {
+                now = log.millisAt(commands.position());
+                applier.take(args, commands.position(), now);
+                collect(restore, plan, commands.position());
+            }
+            if (applier.isWithinUnit()) {
+                throw new ProtocolException("the WAL ends within a transaction");
+            }
+            applier.commit(now);
+        } catch (UnitFailedException e) {
+            throw new IOException(
+                    "WAL offset " + e.position() + ": command " + e.command() + " failed: " + e.getMessage(), e);
+        } catch (ProtocolException e) {
+            throw new IOException("WAL offset " + applier.committed() + ": " + e.getMessage(), e);
+        } finally {
+            applier.abandon();
+        }
+    }
+
+    /** Like a replica, a restore skips the commands of a followed server that fail here. */
+    private void reportSkipped(Divergence divergence) {
+        Divergence.First first = divergence.first();
+        if (first != null) {
+            listener.say(divergence.errors() + " commands of the WAL failed and were skipped; the first is "
+                    + first.command() + " after offset " + first.offset() + ": " + first.reason());
+        }
+    }
+
+    private void collect(DirectoryRestore restore, RestorePlan plan, long position) {
+        if (position - collectedAt > COLLECT_INTERVAL_BYTES) {
+            collectedAt = position;
+            restore.collect();
+            listener.ran(position - plan.base().offset(), plan.logBytes());
+        }
+    }
+
+    /**
+     * Applies the {@link Expiring} policy to the keys and hash fields that have a TTL.
+     *
+     * <p><i>Confined to the restoring thread.</i>
+     */
+    private static final class Expiry implements DirectoryRestore.ExpiryListener {
+        private final DirectoryRestore restore;
+        private final Expiring expiring;
+        private final long moment;
+        private final long now;
+        private final CommandApplier applier;
+        private long position;
+        private long expired;
+
+        Expiry(
+                DirectoryRestore restore,
+                CommittableBatch batch,
+                CommandExecutor executor,
+                Expiring expiring,
+                long momentMillis,
+                long nowMillis) {
+            this.restore = restore;
+            this.expiring = expiring;
+            this.moment = momentMillis;
+            this.now = nowMillis;
+            this.position = restore.context().keyspace().state().offset();
+            this.applier = new CommandApplier(batch, executor, (offset, isSynced) -> {}, position, 0);
+        }
+
+        /** Returns the number of keys and fields that have expired since the restored time. */
+        long apply() throws IOException {
+            restore.restart();
+            try {
+                restore.forEachExpired(moment, expiring == Expiring.SHIFTED ? Long.MAX_VALUE : now, this);
+                applier.commit(moment);
+            } finally {
+                applier.abandon();
+            }
+            return expired;
+        }
+
+        @Override
+        public void key(int db, byte[] key, long dueMillis) {
+            expired += dueMillis <= now ? 1 : 0;
+            switch (expiring) {
+                case AS_IT_WAS -> {}
+                case SHIFTED -> run(db, ascii("PEXPIREAT"), key, later(dueMillis));
+                case KEPT -> run(db, ascii("PERSIST"), key);
+            }
+        }
+
+        @Override
+        public void field(int db, byte[] key, byte[] field, long dueMillis) {
+            expired += dueMillis <= now ? 1 : 0;
+            switch (expiring) {
+                case AS_IT_WAS -> {}
+                case SHIFTED -> run(db, ascii("HPEXPIREAT"), key, later(dueMillis), ascii("FIELDS"), ascii("1"), field);
+                case KEPT -> run(db, ascii("HPERSIST"), key, ascii("FIELDS"), ascii("1"), field);
+            }
+        }
+
+        private byte[] later(long dueMillis) {
+            return ascii(Long.toString(dueMillis + now - moment));
+        }
+
+        private void run(int db, byte[]... args) {
+            applier.take(new byte[][] {ascii("SELECT"), ascii(Integer.toString(db))}, ++position, moment);
+            applier.take(args, ++position, moment);
+        }
+    }
+}
