@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Thread-safe.</i>
  */
-final class CapabilityFilter implements AutoCloseable {
+public final class CapabilityFilter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CapabilityFilter.class);
 
     private final ServerSocket listener = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
@@ -24,7 +24,7 @@ final class CapabilityFilter implements AutoCloseable {
         void run() throws IOException;
     }
 
-    CapabilityFilter(int primaryPort, String capability) throws IOException {
+    public CapabilityFilter(int primaryPort, String capability) throws IOException {
         start(() -> {
             while (true) {
                 Socket replica = listener.accept();
@@ -35,7 +35,7 @@ final class CapabilityFilter implements AutoCloseable {
         });
     }
 
-    int port() {
+    public int port() {
         return listener.getLocalPort();
     }
 

@@ -14,10 +14,10 @@ import java.util.BitSet;
  *
  * <p><i>Confined to the test's thread.</i>
  */
-record TwoNodes(RunningServer source, RunningServer target) implements AutoCloseable {
+public record TwoNodes(RunningServer source, RunningServer target) implements AutoCloseable {
     private static final int HALF = Topology.SLOTS / 2;
 
-    static TwoNodes start() throws IOException {
+    public static TwoNodes start() throws IOException {
         TwoNodes nodes = new TwoNodes(RunningServer.clusterNode(), RunningServer.clusterNode());
         own(nodes.source, 1, 0, HALF);
         own(nodes.target, 2, HALF, Topology.SLOTS);
@@ -40,12 +40,12 @@ record TwoNodes(RunningServer source, RunningServer target) implements AutoClose
         node.cluster().addSlots(slots);
     }
 
-    static String id(RunningServer node) {
+    public static String id(RunningServer node) {
         return node.cluster().topology().myself().id();
     }
 
     /** Has slots of the source move, and waits until both sides say that they have. */
-    void move(int from, int to) throws IOException {
+    public void move(int from, int to) throws IOException {
         try (RespClient client = new RespClient(source.port())) {
             assertEquals("OK", client.text("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", from, to, "NODE", id(target)));
         }
