@@ -544,6 +544,8 @@ class ArchitectureTest {
                 .resideInAnyPackage("io.cairn.engine.types..", "io.cairn.server.command..")
                 .and()
                 .resideOutsideOfPackages("io.cairn.server.command.admin", "io.cairn.server.command.connection")
+                .and()
+                .doNotHaveSimpleName("ElementFetch") // warms the CPU caches for an event loop, outside any batch
                 .should()
                 .dependOnClassesThat()
                 .belongToAnyOf(CommittableBatch.class, EngineContext.class, Keyspace.class)
