@@ -26,8 +26,8 @@ import io.cairn.engine.replay.ReplicaWalWriter;
 import io.cairn.engine.replay.UnconfirmedTail;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.wal.CommitLog;
 import io.cairn.wal.GroupSync;
-import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.io.Closeable;
@@ -93,7 +93,7 @@ public final class Engine implements Closeable {
         this.janitor = new Janitor(data, active, eviction, evictor, context, options);
         this.reopener = new StorageReopener(active, replacer, options.clock());
         this.repair = new Repair(data, active, replacer, options.clock());
-        this.storageWatch = new StorageWatch(context, janitor::hasSpaceAsPrimary, Wal::isSyncing);
+        this.storageWatch = new StorageWatch(context, janitor::hasSpaceAsPrimary, CommitLog::isSyncing);
     }
 
     /**
@@ -191,8 +191,8 @@ public final class Engine implements Closeable {
         return active.keyspace();
     }
 
-    /** Returns the current WAL, or null if the memory engine runs without one. */
-    public @Nullable Wal wal() {
+    /** Returns the current WAL, which the memory engine may have disabled. */
+    public CommitLog wal() {
         return active.wal();
     }
 

@@ -106,7 +106,7 @@ final class KeyspaceReplacer {
         Keyspace old = active.keyspace();
         boolean isQuorumMember = context.committed().required() > 0 || data.hasQuorumState();
         boolean isContinued = Math.min(active.identity().commonEnd(primary), snapshotOffset) >= old.end();
-        return isQuorumMember && !isContinued && old.wal() != null && mayHaveData(old);
+        return isQuorumMember && !isContinued && old.wal().isEnabled() && mayHaveData(old);
     }
 
     /** Reads the lag first, because the applier may be running. A store that cannot be read counts as having data. */
@@ -150,9 +150,7 @@ final class KeyspaceReplacer {
             detached.configure(
                     settings -> settings.withFixedDiskThreads(context.settings().fixedDiskThreads()));
             preparation.of(next, detached);
-            Wal log = next.keyspace().wal();
-            Wal before = active.wal();
-            if (log != null && before != null) {
+            if (next.keyspace().wal() instanceof Wal log && active.wal() instanceof Wal before) {
                 log.copySettingsFrom(before);
             }
             active.exclusively(() -> {
@@ -208,8 +206,7 @@ final class KeyspaceReplacer {
     }
 
     synchronized boolean rewind(long parting, BooleanSupplier isWanted) throws IOException {
-        Wal wal = active.wal();
-        if (wal == null || parting < wal.start() || parting >= wal.end()) {
+        if (!(active.wal() instanceof Wal wal) || parting < wal.start() || parting >= wal.end()) {
             return false;
         }
         long end = wal.end();

@@ -66,8 +66,9 @@ final class ReplicationHistory {
         if (!active.isReplica()) {
             active.exclusively(this::abortImports);
         }
-        Wal log = active.wal();
-        if (active.isReplica() || log == null || log.recovery().created()) {
+        if (active.isReplica()
+                || !(active.wal() instanceof Wal log)
+                || log.recovery().created()) {
             return; // no other node can have a WAL that this process created
         }
         active.exclusively(() -> {

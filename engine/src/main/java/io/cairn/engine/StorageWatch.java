@@ -4,8 +4,8 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.wal.CommitLog;
 import io.cairn.wal.SyncPolicy;
-import io.cairn.wal.Wal;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
@@ -45,13 +45,13 @@ public final class StorageWatch {
 
     private final EngineContext context;
     private final BooleanSupplier hasSpaceAsPrimary;
-    private final Predicate<Wal> isSyncing;
+    private final Predicate<CommitLog> isSyncing;
     private final Progress appends = new Progress();
     private final Progress syncs = new Progress();
     private final Progress flushes = new Progress();
     private final Progress admissions = new Progress();
 
-    StorageWatch(EngineContext context, BooleanSupplier hasSpaceAsPrimary, Predicate<Wal> isSyncing) {
+    StorageWatch(EngineContext context, BooleanSupplier hasSpaceAsPrimary, Predicate<CommitLog> isSyncing) {
         this.context = context;
         this.hasSpaceAsPrimary = hasSpaceAsPrimary;
         this.isSyncing = isSyncing;
@@ -85,10 +85,7 @@ public final class StorageWatch {
                 admissions.stalledMillis(refuses, 0, now),
                 flushes.stalledMillis(store.isBehind(), context.changeCount() + flushSteps, now));
         longest = Math.max(longest, appends.stalledMillis(keyspace.hasPendingAppend(), keyspace.end(), now));
-        Wal wal = keyspace.wal();
-        if (wal == null) {
-            return longest;
-        }
+        CommitLog wal = keyspace.wal();
         long syncMillis = syncs.stalledMillis(isSyncing.test(wal), wal.syncedFiles(), now);
         boolean isAwaited = wal.policy() == SyncPolicy.ALWAYS || wal.isBehind();
         return Math.max(longest, isAwaited ? syncMillis : syncMillis - backgroundSyncMillis);

@@ -138,7 +138,7 @@ class EngineTest {
             assertEquals(1, engine.keyspace().state().keys(0));
             assertEquals(1, engine.keyspace().state().expires(3));
             run(engine, 3, "SET", "c", "4");
-            assertEquals(3, Objects.requireNonNull(engine.wal()).streamDbAt(engine.offset()));
+            assertEquals(3, Wal.require(engine.wal()).streamDbAt(engine.offset()));
         }
     }
 
@@ -166,9 +166,9 @@ class EngineTest {
                 checkpoint.drain(contents);
                 assertEquals(Map.of("0:a", "1@-1"), contents.all);
                 assertEquals(offset, checkpoint.state().offset());
-                assertEquals(1, Objects.requireNonNull(engine.wal()).pins().size());
+                assertEquals(1, Wal.require(engine.wal()).pins().size());
             }
-            assertEquals(0, Objects.requireNonNull(engine.wal()).pins().size());
+            assertEquals(0, Wal.require(engine.wal()).pins().size());
         }
     }
 
@@ -610,7 +610,7 @@ class EngineTest {
         try (Engine crashed = Engine.open(moved, commands, SnapshotSource.NONE)) {
             assertEquals(100, contents(crashed).size());
             assertEquals(id, crashed.identity().id(), "the kernel still runs, so the page cache lost nothing");
-            Wal wal = Objects.requireNonNull(crashed.wal());
+            Wal wal = Wal.require(crashed.wal());
             assertEquals(wal.end(), crashed.keyspace().state().offset());
         }
         LocalFiles.deleteRecursively(copy);

@@ -21,7 +21,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -110,7 +109,7 @@ class RewindTest {
             assertEquals(common, engine.applied());
             assertEquals(id, engine.identity().id());
             assertEquals(common, engine.identity().previousEnd());
-            assertEquals(2, Objects.requireNonNull(engine.wal()).streamDbAt(common));
+            assertEquals(2, Wal.require(engine.wal()).streamDbAt(common));
             engine.promote();
             run(engine, 1, "SET", "c", "3");
         }
@@ -142,7 +141,7 @@ class RewindTest {
     @Test
     void walReaderDoesNotDelayNewRollbackPoints() throws IOException {
         try (Engine engine = open(path, false, StepObserver.NONE)) {
-            Wal wal = Objects.requireNonNull(engine.wal());
+            Wal wal = Wal.require(engine.wal());
             engine.context().followed();
             run(engine, 0, "SET", "a", "1");
             try (Pin replica = wal.pin(wal.end());
@@ -207,7 +206,7 @@ class RewindTest {
             assertTrue(engine.rewind(engine.offset() - 1, () -> true));
             assertEquals(before, engine.offset());
             assertEquals(Map.of("0a", "1", "2b", "2"), contents(engine));
-            assertEquals(2, Objects.requireNonNull(engine.wal()).streamDbAt(before));
+            assertEquals(2, Wal.require(engine.wal()).streamDbAt(before));
         }
     }
 

@@ -9,11 +9,11 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.wal.Subscription;
 import io.cairn.wal.SyncPolicy;
+import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,7 +31,7 @@ class StorageWatchTest {
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
         engine = Engine.open(EngineOptions.defaults(directory).withClock(clock), commands, SnapshotSource.NONE);
-        Objects.requireNonNull(engine.wal()).policy(SyncPolicy.NO); // A real sync could be in progress at any time.
+        Wal.require(engine.wal()).policy(SyncPolicy.NO); // A real sync could be in progress at any time.
         watch = engine.storageWatch();
     }
 
@@ -55,7 +55,7 @@ class StorageWatchTest {
     @Test
     void measuresEachAppendThatDoesNotReturn() {
         List<Long> seen = new ArrayList<>();
-        Subscription blocks = Objects.requireNonNull(engine.wal()).onAppend(() -> seen.add(faultAfter(MINUTE)));
+        Subscription blocks = Wal.require(engine.wal()).onAppend(() -> seen.add(faultAfter(MINUTE)));
         beginWrite().commit();
         beginWrite().commit();
         blocks.close();
@@ -82,7 +82,7 @@ class StorageWatchTest {
         engine.context().committed().require(1);
         assertEquals(fault, watch.giveWayMillis());
         engine.context().committed().require(0);
-        Objects.requireNonNull(engine.wal()).policy(SyncPolicy.ALWAYS);
+        Wal.require(engine.wal()).policy(SyncPolicy.ALWAYS);
         faultAfter(MINUTE);
         assertTrue(watch.giveWayMillis() >= MINUTE, "clients wait for the sync");
     }

@@ -6,6 +6,7 @@ import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.LocalNode;
 import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.VoterState;
+import io.cairn.wal.CommitLog;
 import io.cairn.wal.RecoveryReport;
 import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
@@ -50,11 +51,11 @@ public final class EngineNode implements LocalNode {
     /** Reads the stored state. The engine must have been recovered. */
     synchronized VoterState load() throws IOException {
         hadHistory = offset() > 0;
-        Wal wal = engine.wal();
-        QuorumFile file = wal == null ? null : QuorumFile.read(directory);
-        if (wal == null || file == null) {
+        QuorumFile file = engine.wal().isEnabled() ? QuorumFile.read(directory) : null;
+        if (file == null) {
             return state;
         }
+        Wal wal = Wal.require(engine.wal());
         state = file.state().shard() == null ? file.state().withShard(shard()) : file.state();
         Membership membership = state.membership();
         if (!file.isCopy(directory)) {
@@ -133,17 +134,14 @@ public final class EngineNode implements LocalNode {
 
     @Override
     public long logged() {
-        Wal wal = engine.wal();
-        if (wal == null) {
-            return -1;
-        }
+        CommitLog wal = engine.wal();
         long replicable = wal.replicable();
         return recordsBoot ? replicable : wal.durable();
     }
 
     @Override
     public Eligibility eligibility() {
-        if (engine.wal() == null) {
+        if (!engine.wal().isEnabled()) {
             return Eligibility.NO_WAL;
         }
         Eligibility configured = settings.get().eligibility();
@@ -161,8 +159,7 @@ public final class EngineNode implements LocalNode {
 
     @Override
     public synchronized void save(VoterState next) {
-        Wal wal = engine.wal();
-        if (wal != null) {
+        if (engine.wal() instanceof Wal wal) {
             boolean needsBoot = needsBoot(wal);
             recordsBoot &= needsBoot; // before the sync, so that the sync covers every acknowledgement
             try {
@@ -184,8 +181,7 @@ public final class EngineNode implements LocalNode {
 
     /** Rewrites the file after a start or a change of {@code appendfsync}. Until then, only synced bytes count. */
     synchronized void refresh() {
-        Wal wal = engine.wal();
-        if (wal != null && state.group() != null && recordsBoot != needsBoot(wal)) {
+        if (engine.wal() instanceof Wal wal && state.group() != null && recordsBoot != needsBoot(wal)) {
             try {
                 save(state);
             } catch (UncheckedIOException e) {
@@ -196,7 +192,7 @@ public final class EngineNode implements LocalNode {
 
     /** Rewrites the file if it is corrupt, and returns whether it was intact. */
     boolean scrub() throws IOException {
-        if (engine.wal() == null || QuorumFile.isIntact(directory)) {
+        if (!engine.wal().isEnabled() || QuorumFile.isIntact(directory)) {
             return true;
         }
         synchronized (this) {

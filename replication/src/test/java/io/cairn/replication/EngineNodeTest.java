@@ -15,13 +15,13 @@ import io.cairn.engine.types.Libraries;
 import io.cairn.replication.quorum.VoterState;
 import io.cairn.testing.Seeded;
 import io.cairn.wal.SyncPolicy;
+import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -112,7 +112,7 @@ class EngineNodeTest {
 
     @Test
     void keepsTheTailAcrossARebootUnderAppendfsyncAlways() throws IOException {
-        Objects.requireNonNull(engine.wal()).policy(SyncPolicy.ALWAYS);
+        Wal.require(engine.wal()).policy(SyncPolicy.ALWAYS);
         node.refresh();
         assertFalse(restart("second").mayHaveLostTail());
     }

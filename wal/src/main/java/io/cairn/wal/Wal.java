@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class Wal implements Closeable {
+public final class Wal implements CommitLog {
     private static final Logger logger = LoggerFactory.getLogger(Wal.class);
     private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
     private static final String LOCK = "lock";
@@ -144,7 +144,20 @@ public final class Wal implements Closeable {
         }
     }
 
+    /** Returns the log as a WAL, for a caller that cannot be reached if the WAL is disabled. */
+    public static Wal require(CommitLog log) {
+        if (log instanceof Wal wal) {
+            return wal;
+        }
+        throw new IllegalStateException("WAL is required");
+    }
+
     // ---- state
+
+    @Override
+    public boolean isEnabled() {
+        return true;
+    }
 
     /** The result of recovery when this WAL was opened. */
     public RecoveryReport recovery() {
@@ -156,10 +169,7 @@ public final class Wal implements Closeable {
         return identity;
     }
 
-    /**
-     * Changes the replication ids. On return, the change and all previous appends are durable. Former ids that end
-     * before the start of the WAL are dropped.
-     */
+    @Override
     public void identity(WalIdentity next) throws IOException {
         synchronized (stateLock) {
             sync();
@@ -173,12 +183,12 @@ public final class Wal implements Closeable {
                 next.previousEnd());
     }
 
-    /** The current sync policy. */
+    @Override
     public SyncPolicy policy() {
         return policy;
     }
 
-    /** Changes the sync policy. {@link GroupSync} applies it from its next iteration. */
+    @Override
     public void policy(SyncPolicy next) throws IOException {
         synchronized (stateLock) {
             if (next == policy) {
@@ -192,22 +202,22 @@ public final class Wal implements Closeable {
         }
     }
 
-    /** The oldest retained position. */
+    @Override
     public long start() {
         return pins.start();
     }
 
-    /** The position after the last appended byte. */
+    @Override
     public long end() {
         return status.end();
     }
 
-    /** The position up to which all bytes are known to be on stable storage. */
+    @Override
     public long durable() {
         return status.durable();
     }
 
-    /** The position up to which data may be sent to replicas under the current sync policy. */
+    @Override
     public long replicable() {
         return policy == SyncPolicy.ALWAYS ? durable() : end();
     }
@@ -227,12 +237,12 @@ public final class Wal implements Closeable {
         return syncer.syncs();
     }
 
-    /** The number of syncs of a segment or the directory, which also grows while a group sync is in progress. */
+    @Override
     public long syncedFiles() {
         return syncer.syncedFiles();
     }
 
-    /** Whether a sync is in progress. */
+    @Override
     public boolean isSyncing() {
         return syncer.isSyncing();
     }
@@ -258,6 +268,21 @@ public final class Wal implements Closeable {
         return appender.append(prefix, bytes, streamDb, recordMillis);
     }
 
+    @Override
+    public long append(ByteBuffer prefix, List<ByteBuffer> parts, int streamDb, long recordMillis) throws IOException {
+        if (parts.size() == 1) {
+            return append(prefix, parts.get(0), streamDb, recordMillis);
+        }
+        dropParts();
+        long rest = parts.stream().mapToLong(ByteBuffer::remaining).sum();
+        appendPart(prefix, rest);
+        for (ByteBuffer part : parts) {
+            rest -= part.remaining();
+            appendPart(part, rest);
+        }
+        return completeParts(streamDb, recordMillis);
+    }
+
     /**
      * Writes part of a record that is too large to buffer in memory. The record is invisible until
      * {@link #completeParts}; before that, a crash, an {@link #append} or {@link #dropParts} discards it.
@@ -279,10 +304,7 @@ public final class Wal implements Closeable {
         appender.dropParts();
     }
 
-    /**
-     * Whether syncing lags too far behind appending. Appends still succeed, because appenders hold locks. A caller that
-     * is about to append and holds no lock should wait until this returns false.
-     */
+    @Override
     public boolean isBehind() {
         return rolled() >= MAX_ROLLED && status.failure() == null && !status.isClosed();
     }
@@ -294,17 +316,12 @@ public final class Wal implements Closeable {
 
     // ---- durability
 
-    /**
-     * Makes all previous appends durable. Callers that arrive while a sync is in progress share the next one.
-     *
-     * @throws WalFailedException if this or an earlier sync failed; the state on disk is then unknown, and a successful
-     *     retry would prove nothing
-     */
+    @Override
     public void sync() throws IOException {
         syncer.sync();
     }
 
-    /** The storage failure that stopped the WAL, or null if there was none. */
+    @Override
     public @Nullable IOException failure() {
         return status.failure();
     }
@@ -314,12 +331,12 @@ public final class Wal implements Closeable {
         return appender.onAppend(listener);
     }
 
-    /** Calls {@code listener} on the syncing thread with each new durable position, in order; it must not block. */
+    @Override
     public Subscription onDurable(LongConsumer listener) {
         return syncer.onDurable(listener);
     }
 
-    /** Calls {@code listener} once when the WAL fails, on the thread that detected the failure. */
+    @Override
     public Subscription onFailure(Consumer<IOException> listener) {
         return status.onFailure(listener);
     }
@@ -360,35 +377,23 @@ public final class Wal implements Closeable {
         checks.check(position);
     }
 
-    /**
-     * The position from which no corruption is known. A replica that needs earlier bytes must not be served from the
-     * WAL.
-     */
+    @Override
     public long intactFrom() {
         return checks.intactFrom();
     }
 
-    /** The base positions of the segments, in ascending order. */
+    @Override
     public List<Long> bases() {
         return Arrays.stream(segments.all()).map(Segment::base).toList();
     }
 
-    /**
-     * Verifies both files of a segment, even if it has been verified before, and returns the size of its records.
-     *
-     * @param files this WAL's directory, through which the caller can bypass the page cache
-     * @throws CorruptWalException if the segment is corrupt or unreadable; {@link #intactFrom} then moves past it
-     */
+    @Override
     public long scrubSegment(long base, Directory files) throws IOException {
         Segment segment = segments.containing(base);
         return segment == null ? 0 : checks.scrub(segment, files);
     }
 
-    /**
-     * Verifies the identity file, and rewrites it from memory if it is corrupt. Returns whether it was intact.
-     *
-     * @param files this WAL's directory, through which the caller can bypass the page cache
-     */
+    @Override
     public boolean scrubIdentity(Directory files) throws IOException {
         synchronized (stateLock) {
             status.requireUsable();
@@ -490,7 +495,7 @@ public final class Wal implements Closeable {
         return pins.floor();
     }
 
-    /** Changes the retention size and time; see {@link WalOptions}. */
+    @Override
     public void retention(long bytes, long millis) {
         retention.change(bytes, millis);
     }

@@ -4,7 +4,9 @@
  *
  * <p>{@link io.cairn.wal.Wal} is the central class. It appends records, syncs them in groups, recovers after a crash,
  * deletes old segments as retention and pins allow, and creates readers that follow the tail. A WAL position is a
- * replication offset. All file access goes through {@link io.cairn.wal.Directory}, so that tests can simulate any disk
+ * replication offset. Code that also runs with the WAL disabled uses {@link io.cairn.wal.CommitLog}.
+ *
+ * <p>All file access goes through {@link io.cairn.wal.Directory}, so that tests can simulate any disk
  * failure. This package does not depend on commands, the row store or sockets; every other module may use it.
  * It therefore also has their shared code for threads and files: {@link io.cairn.wal.Threads} and
  * {@link io.cairn.wal.LocalFiles}.

@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.wal.CommitLog;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
@@ -58,8 +59,7 @@ public final class ActiveGeneration {
         return context.keyspace();
     }
 
-    @Nullable
-    public Wal wal() {
+    public CommitLog wal() {
         return context.keyspace().wal();
     }
 
@@ -191,8 +191,7 @@ public final class ActiveGeneration {
      */
     public void maintainRollbackPoints(boolean isShort) throws IOException {
         RollbackPoints points = generation().rollbackPoints();
-        Wal wal = wal();
-        if (points != null && wal != null) {
+        if (points != null && wal() instanceof Wal wal) {
             points.keep(keyspace(), isShort ? Long.MAX_VALUE : wal.start(), reached(wal), options, context.steps());
         }
     }

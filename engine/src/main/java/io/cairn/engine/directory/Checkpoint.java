@@ -62,8 +62,8 @@ public final class Checkpoint implements Closeable {
     /** Creates a checkpoint with the store's files hard-linked under {@code path}, and pins the WAL at its offset. */
     static Checkpoint of(Keyspace keyspace, Path path, int databases, Consumer<Runnable> guard, AccessSource accesses)
             throws IOException {
-        Wal wal = keyspace.wal();
-        @Nullable Pin pin = wal == null ? null : wal.pin(keyspace.state().offset());
+        @Nullable
+        Pin pin = keyspace.wal() instanceof Wal wal ? wal.pin(keyspace.state().offset()) : null;
         try {
             RowView view = keyspace.store().checkpoint(path, guard);
             AppliedState state = Keyspace.readState(view, databases);

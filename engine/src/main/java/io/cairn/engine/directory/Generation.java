@@ -118,8 +118,7 @@ public final class Generation implements Closeable {
             state.writeTo(batch, 0);
             store.write(batch);
             store.flush();
-            return running(
-                    data, name, new Keyspace(store, wal, state), wal, firstImage(data, options, name, store, base));
+            return running(data, name, new Keyspace(store, wal, state), firstImage(data, options, name, store, base));
         } catch (IOException | RuntimeException e) {
             close(store, wal, e);
             throw e;
@@ -169,20 +168,19 @@ public final class Generation implements Closeable {
             Keyspace keyspace = new Keyspace(store, wal, state);
             keyspace.restored(wal.identity());
             if (!options.memory()) {
-                return running(data, name, keyspace, wal, null);
+                return running(data, name, keyspace, null);
             }
             wal.floor(state.offset());
-            return running(data, name, keyspace, wal, image(data, name, state.offset()));
+            return running(data, name, keyspace, image(data, name, state.offset()));
         } catch (IOException | RuntimeException e) {
             close(store, wal, e);
             throw e;
         }
     }
 
-    static Generation running(
-            DataDirectory data, String name, Keyspace keyspace, @Nullable Wal wal, @Nullable Image image)
+    static Generation running(DataDirectory data, String name, Keyspace keyspace, @Nullable Image image)
             throws IOException {
-        if (wal == null) {
+        if (!(keyspace.wal() instanceof Wal wal)) {
             return new Generation(name, keyspace, null, image, null);
         }
         keyspace.divergence(new Divergence(data.generation(name).resolve(Divergence.FILE)));
@@ -216,12 +214,12 @@ public final class Generation implements Closeable {
      * continue meanwhile.
      */
     public void keepRows(int databases) throws IOException {
-        Wal wal = keyspace.wal();
         Image kept = image;
-        if (wal == null || kept == null) {
+        if (kept == null) {
             keyspace.store().flush();
             return;
         }
+        Wal wal = Wal.require(keyspace.wal());
         try (RowView frozen = keyspace.store().checkpoint(Path.of(""))) {
             AppliedState state = Keyspace.readState(frozen, databases);
             if (state == null) {
@@ -437,8 +435,7 @@ public final class Generation implements Closeable {
             WalIdentity next,
             StepObserver steps)
             throws IOException {
-        Wal wal = keyspace.wal();
-        if (wal == null) {
+        if (!(keyspace.wal() instanceof Wal wal)) {
             return this;
         }
         RollbackPoints points = rollbackPoints;
@@ -457,8 +454,7 @@ public final class Generation implements Closeable {
 
     /** Copies a failed WAL and verifies the copy. Nothing else changes, so readers can continue. */
     public void copyFailedLog(DataDirectory data, EngineOptions options) throws IOException {
-        Wal wal = keyspace.wal();
-        if (wal != null) {
+        if (keyspace.wal() instanceof Wal wal) {
             Path copy = copied(data, name);
             LocalFiles.deleteRecursively(copy);
             FsDirectory directory = FsDirectory.open(copy);
@@ -477,8 +473,7 @@ public final class Generation implements Closeable {
      * longer be used.
      */
     public Generation withCopiedLog(DataDirectory data, EngineOptions options, StepObserver steps) throws IOException {
-        Wal wal = keyspace.wal();
-        if (wal == null) {
+        if (!(keyspace.wal() instanceof Wal wal)) {
             return this;
         }
         LocalFiles.deleteRecursively(renewed(data, name));
@@ -506,7 +501,7 @@ public final class Generation implements Closeable {
         Keyspace same = keyspace.with(cut);
         same.restored(cut.identity());
         cut.floor(wal.floor());
-        return running(data, name, same, cut, image);
+        return running(data, name, same, image);
     }
 
     /**
@@ -535,7 +530,7 @@ public final class Generation implements Closeable {
      * from the applied offset.
      */
     public Generation reopen(DataDirectory data, EngineOptions options) throws IOException {
-        Wal wal = Objects.requireNonNull(keyspace.wal(), "WAL is required");
+        Wal wal = Wal.require(keyspace.wal());
         long end = wal.end();
         Generation made = another(data, options, end, wal.streamDbAt(end), wal.identity(), name -> {
             keyspace.diskStore().linkPersisted(data.store(name));
@@ -552,10 +547,9 @@ public final class Generation implements Closeable {
     private @Nullable Generation another(
             DataDirectory data, EngineOptions options, long position, int streamDb, WalIdentity next, Rows rows)
             throws IOException {
-        Wal wal = keyspace.wal();
         String made = data.newGeneration();
         try {
-            if (wal != null && rows.link(made)) {
+            if (keyspace.wal() instanceof Wal wal && rows.link(made)) {
                 wal.copyTo(FsDirectory.open(data.wal(made)), position, streamDb, next);
                 Divergence.First differs = keyspace.divergence().first();
                 if (differs != null && differs.offset() < position) { // the replay must make the same decisions

@@ -76,8 +76,7 @@ public final class LostWrites implements WalTail.Changes, Closeable {
      * promotion.
      */
     public static void keepUnapplied(DataDirectory data, Keyspace keyspace) {
-        Wal wal = keyspace.wal();
-        if (wal == null) {
+        if (!(keyspace.wal() instanceof Wal wal)) {
             return;
         }
         WalIdentity own = keyspace.state().identity();
@@ -130,9 +129,8 @@ public final class LostWrites implements WalTail.Changes, Closeable {
         if (common >= end || common < 0 && keyspace.state().allKeys() == 0) {
             return;
         }
-        Wal wal = keyspace.wal();
         try {
-            if (wal == null) {
+            if (!(keyspace.wal() instanceof Wal wal)) {
                 warnDiscarded("the WAL is disabled, so they cannot be saved", own, end);
             } else if (common >= 0) {
                 if (common < wal.start()) {

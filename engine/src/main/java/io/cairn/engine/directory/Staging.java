@@ -394,7 +394,7 @@ public final class Staging implements Closeable {
         WalIdentity identity = state().identity();
         AppliedState stored = readState(opened);
         stored.restored(identity);
-        Generation generation = Generation.running(data, name, new Keyspace(opened, wal, stored), wal, image);
+        Generation generation = Generation.running(data, name, new Keyspace(opened, wal, stored), image);
         phase = Phase.PUBLISHED;
         return generation;
     }

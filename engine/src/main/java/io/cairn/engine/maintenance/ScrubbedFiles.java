@@ -10,11 +10,11 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.wal.CommitLog;
 import io.cairn.wal.CorruptWalException;
 import io.cairn.wal.Directory;
 import io.cairn.wal.FsDirectory;
 import io.cairn.wal.LocalFiles;
-import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -24,7 +24,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,7 +50,7 @@ final class ScrubbedFiles {
     private final ActiveGeneration active;
     private final Generation generation;
     private final RowStore store;
-    private final @Nullable Wal wal;
+    private final CommitLog wal;
     private final Runnable onRewrite;
     private final Corruption outsideStore = new Corruption();
 
@@ -84,13 +83,9 @@ final class ScrubbedFiles {
         if (generation.image() != null) {
             names.add(Image.FILE);
         }
-        bases().forEach(base -> names.add(SEGMENT + base));
+        wal.bases().forEach(base -> names.add(SEGMENT + base));
         names.sort(ORDER);
         return names;
-    }
-
-    private List<Long> bases() {
-        return wal == null ? List.of() : wal.bases();
     }
 
     private Directory walDirectory() {
@@ -103,7 +98,7 @@ final class ScrubbedFiles {
                 ? 0
                 : data.image(generation.name()).toFile().length();
         long storeBytes = store instanceof DiskStore disk ? disk.fileBytes() : 0;
-        return storeBytes + imageBytes + (wal == null ? 0 : wal.end() - wal.start());
+        return storeBytes + imageBytes + wal.end() - wal.start();
     }
 
     /** Verifies the small files that describe the data files, and rewrites the corrupt ones. */
@@ -114,7 +109,7 @@ final class ScrubbedFiles {
         if (!active.scrubCurrent()) {
             rewrote("CURRENT");
         }
-        if (wal != null && wal.failure() == null && !wal.scrubIdentity(walDirectory())) {
+        if (wal.failure() == null && !wal.scrubIdentity(walDirectory())) {
             rewrote("wal/identity");
         }
     }
@@ -166,7 +161,7 @@ final class ScrubbedFiles {
     }
 
     private long verifySegment(String name) throws IOException {
-        return wal == null ? 0 : wal.scrubSegment(Long.parseLong(name.substring(SEGMENT.length())), walDirectory());
+        return wal.scrubSegment(Long.parseLong(name.substring(SEGMENT.length())), walDirectory());
     }
 
     /** Restores a report from before the last start, which has replaced the manifest. */
@@ -196,10 +191,10 @@ final class ScrubbedFiles {
 
     /** Adds the segment in which a reader of the WAL has found corruption, and forgets the files that were deleted. */
     void refresh() {
-        long from = wal == null ? 0 : wal.intactFrom();
+        long from = wal.intactFrom();
         if (from > intactFrom) {
             intactFrom = from;
-            bases().stream()
+            wal.bases().stream()
                     .filter(base -> base < from)
                     .max(Long::compare)
                     .ifPresent(base -> report(SEGMENT + base, "a record before offset " + from + " is corrupt"));
@@ -215,7 +210,7 @@ final class ScrubbedFiles {
     /** Ends a corrupt WAL segment and persists the rows, unless a start already needs none that is corrupt. */
     void bypassCorruptSegments() throws IOException {
         Keyspace keyspace = generation.keyspace();
-        if (wal == null || keyspace.failure() != null || !areOf(active.generation())) {
+        if (keyspace.failure() != null || !areOf(active.generation())) {
             return;
         }
         long from = wal.intactFrom();

@@ -53,8 +53,7 @@ final class WalRetentionTask {
 
     void runOnce() throws IOException {
         Keyspace keyspace = context.keyspace();
-        Wal wal = keyspace.wal();
-        if (wal == null || wal.failure() != null) {
+        if (!(keyspace.wal() instanceof Wal wal) || wal.failure() != null) {
             return;
         }
         boolean isSound = keyspace.failure() == null; // trim even after a failure, which may be due to a full disk

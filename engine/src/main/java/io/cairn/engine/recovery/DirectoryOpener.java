@@ -123,11 +123,11 @@ public final class DirectoryOpener {
      * {@code replay-bytes-max} is left to the applier, as it was before the restart.
      */
     private long replay(Keyspace keyspace, boolean ofReplica) throws IOException {
-        Wal wal = keyspace.wal();
         long from = keyspace.state().offset();
-        if (wal == null || from == wal.end()) {
+        if (from == keyspace.end()) {
             return 0;
         }
+        Wal wal = Wal.require(keyspace.wal());
         wal.verify(from);
         long max = ofReplica && !options.memory() ? options.replayBytesMax() : Long.MAX_VALUE;
 

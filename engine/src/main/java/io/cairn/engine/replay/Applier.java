@@ -171,7 +171,7 @@ public final class Applier {
             return false;
         }
         Keyspace keyspace = context.keyspace();
-        if (keyspace.wal() == null || keyspace.lagBytes() == 0) {
+        if (keyspace.lagBytes() == 0) {
             return false;
         }
         try {

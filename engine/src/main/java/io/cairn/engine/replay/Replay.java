@@ -10,7 +10,6 @@ import io.cairn.wal.Wal;
 import io.cairn.wal.time.Stopwatch;
 import java.io.Closeable;
 import java.io.IOException;
-import java.util.Objects;
 
 /**
  * Executes the WAL after the applied offset against the rows, one chunk at a time. It is used during recovery, on a
@@ -44,7 +43,7 @@ public final class Replay implements Closeable {
         long from = keyspace.state().offset();
         this.applier = new CommandApplier(
                 batch, executor, control, from, keyspace.state().streamDb());
-        Wal wal = Objects.requireNonNull(keyspace.wal(), "WAL is required");
+        Wal wal = Wal.require(keyspace.wal());
         this.clock = wal.clock();
         this.commands = WalCommands.of(wal.reader(from));
         applier.prefetchFrom(commands::upcoming);

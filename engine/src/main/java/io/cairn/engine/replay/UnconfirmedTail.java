@@ -52,9 +52,11 @@ public final class UnconfirmedTail implements CommittedOffset.Tail {
 
     @Override
     public int @Nullable [] keyHashes(Keyspace keyspace) {
-        Wal wal = keyspace.wal();
+        if (!(keyspace.wal() instanceof Wal wal)) {
+            return null;
+        }
         try {
-            for (long bytes = MIN_BYTES; wal != null && bytes <= MAX_BYTES; bytes *= GROWTH) {
+            for (long bytes = MIN_BYTES; bytes <= MAX_BYTES; bytes *= GROWTH) {
                 long from = wal.boundaryBefore(Math.max(wal.start(), wal.end() - bytes));
                 if (wal.end() - from > 2 * MAX_BYTES) {
                     break;

@@ -22,6 +22,7 @@ import io.cairn.engine.types.FormatPage;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.LocalFiles;
+import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.time.Clock;
@@ -32,7 +33,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -95,10 +95,10 @@ class ImageTest {
         for (int i = 0; i < 100; i++) {
             write(engine, "k" + i, "v".repeat(50));
         }
-        Objects.requireNonNull(engine.wal()).sync();
+        Wal.require(engine.wal()).sync();
         engine.keepRows();
         engine.janitor().tick();
-        assertTrue(Objects.requireNonNull(engine.wal()).start() > 0);
+        assertTrue(Wal.require(engine.wal()).start() > 0);
     }
 
     @Test
@@ -126,7 +126,7 @@ class ImageTest {
         long offset;
         try (Engine engine = open()) {
             fill(engine);
-            Objects.requireNonNull(engine.wal()).sync();
+            Wal.require(engine.wal()).sync();
             LiveDirectory.copy(wal, before);
             write(engine, "precious", "1");
             engine.keepRows();

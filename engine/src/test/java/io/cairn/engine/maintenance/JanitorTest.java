@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.EnumMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -140,7 +139,7 @@ class JanitorTest {
     void expiryRetentionAndFreeSpaceDoNotWaitForGarbage() throws Exception {
         Gate garbage = close(Step.BEFORE_COLLECT);
         try (Engine engine = open(1)) {
-            Wal wal = Objects.requireNonNull(engine.wal());
+            Wal wal = Wal.require(engine.wal());
             wal.retention(8192, 0);
             run(engine, "SET", "large", "v".repeat(200_000));
             run(engine, "DEL", "large");

@@ -19,7 +19,6 @@ import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
@@ -68,7 +67,7 @@ class NearlyFullDiskTest {
     @Test
     void lowDiskSpaceTrimsWalUpToTheOldestPin() throws IOException {
         try (Engine engine = open()) {
-            Wal wal = Objects.requireNonNull(engine.wal());
+            Wal wal = Wal.require(engine.wal());
             CommittableBatch batch = new CommittableBatch(engine.context(), true);
             for (int i = 0; i < 40; i++) {
                 run(batch, "SET", "key" + i, "v".repeat(1000));
@@ -148,7 +147,7 @@ class NearlyFullDiskTest {
     @Test
     void oldWalIsDeletedWhileTheRowStoreIsUnwritable() throws IOException {
         try (Engine engine = open()) {
-            Wal wal = Objects.requireNonNull(engine.wal());
+            Wal wal = Wal.require(engine.wal());
             CommittableBatch batch = new CommittableBatch(engine.context(), true);
             for (int i = 0; i < 20; i++) {
                 run(batch, "SET", "key" + i, "v".repeat(1000));

@@ -23,6 +23,7 @@ import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalReader;
 import java.io.IOException;
@@ -122,7 +123,7 @@ class ApplierTest {
 
     private static String log(Engine engine, long from) throws IOException {
         ByteBuffer all = ByteBuffer.allocate((int) (engine.offset() - from));
-        try (WalReader reader = Objects.requireNonNull(engine.wal()).reader(from)) {
+        try (WalReader reader = Wal.require(engine.wal()).reader(from)) {
             reader.read(all);
         }
         return new String(all.array(), US_ASCII);
@@ -408,10 +409,10 @@ class ApplierTest {
                     applyAll(engine);
                 }
             }
-            Objects.requireNonNull(engine.wal()).sync();
+            Wal.require(engine.wal()).sync();
             engine.keyspace().store().flush();
             engine.janitor().tick();
-            assertTrue(Objects.requireNonNull(engine.wal()).start() <= engine.applied());
+            assertTrue(Wal.require(engine.wal()).start() <= engine.applied());
             applyAll(engine);
             assertEquals(50, engine.keyspace().state().keys(0));
         }
@@ -477,7 +478,7 @@ class ApplierTest {
             assertEquals("1", value(engine, 0, "a"));
             assertEquals("1", value(engine, 0, "own"));
             assertEquals("(none)", value(engine, 0, "c"));
-            assertEquals(0, Objects.requireNonNull(engine.wal()).start(), "replicas that have less go on from the log");
+            assertEquals(0, Wal.require(engine.wal()).start(), "replicas that have less go on from the log");
         }
     }
 

@@ -150,8 +150,7 @@ public final class ReplicaFeeds {
      * @return the feed, which must be notified of acknowledgements and disconnection; null if the replica was refused
      */
     public @Nullable ReplicaFeed accept(PeerChannel peer, ReplicaHello hello, @Nullable String id, long offset) {
-        Wal wal = engine.wal();
-        if (wal == null) {
+        if (!(engine.wal() instanceof Wal wal)) {
             peer.send("-ERR replication requires the WAL, but this node runs with 'wal no'\r\n");
             return null;
         }
@@ -326,8 +325,7 @@ public final class ReplicaFeeds {
 
     /** This node's ids in handshake format: the current id, then each former id as {@code id:end}. */
     public String ids() {
-        Wal wal = engine.wal();
-        return ids(engine.identity(), wal == null ? engine.offset() : wal.start());
+        return ids(engine.identity(), engine.wal().start());
     }
 
     private static String ids(WalIdentity identity, long from) {
@@ -523,8 +521,7 @@ public final class ReplicaFeeds {
     }
 
     boolean hasLogFailed() {
-        Wal wal = engine.wal();
-        return wal != null && wal.failure() != null;
+        return engine.wal().failure() != null;
     }
 
     /** The number of online replicas that sent a message within the last {@code lagMillis}. */
@@ -548,9 +545,8 @@ public final class ReplicaFeeds {
      * Speeds up a waiter: requests a local WAL sync, and asks the replicas for an acknowledgement through the stream.
      */
     void request(AckWaiters.Wanted wanted) {
-        Wal wal = engine.wal();
         GroupSync sync = engine.sync();
-        if (wanted.local() && wal != null && sync != null) {
+        if (wanted.local() && engine.wal() instanceof Wal wal && sync != null) {
             watch(wal);
             sync.requestSync(wanted.offset());
         }

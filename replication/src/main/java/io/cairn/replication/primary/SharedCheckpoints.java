@@ -4,7 +4,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.replication.peer.ReplicationSettings;
-import io.cairn.wal.Wal;
+import io.cairn.wal.CommitLog;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -80,11 +80,11 @@ final class SharedCheckpoints {
 
     private static final class Shared {
         final Checkpoint checkpoint;
-        final @Nullable Wal wal;
+        final @Nullable CommitLog wal;
         final boolean isPrivate;
         private boolean isClosed;
 
-        Shared(Checkpoint checkpoint, @Nullable Wal wal, boolean isPrivate) {
+        Shared(Checkpoint checkpoint, @Nullable CommitLog wal, boolean isPrivate) {
             this.checkpoint = checkpoint;
             this.wal = wal;
             this.isPrivate = isPrivate;
@@ -132,7 +132,7 @@ final class SharedCheckpoints {
             if (joined != null) {
                 return joined;
             }
-            Wal wal = engine.wal();
+            CommitLog wal = engine.wal();
             return lease(new Shared(engine.checkpoint(), wal, false), replica, token);
         }
     }
@@ -152,8 +152,8 @@ final class SharedCheckpoints {
 
     /** Whether the current WAL continues a checkpoint, under the same replication ID. */
     private boolean isContinued(Shared shared) {
-        Wal wal = engine.wal();
-        return wal != null
+        CommitLog wal = engine.wal();
+        return wal.isEnabled()
                 && wal == shared.wal
                 && shared.offset() >= wal.intactFrom()
                 && shared.offset() <= engine.offset()

@@ -2,9 +2,9 @@ package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.StorageWatch;
+import io.cairn.wal.CommitLog;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.Subscription;
-import io.cairn.wal.Wal;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,9 +98,9 @@ final class Acknowledgements {
      * arbitrary thread; it does not run if there is nothing to sync.
      */
     void sync(long offset, Runnable done) {
-        Wal wal = engine.wal();
+        CommitLog wal = engine.wal();
         GroupSync syncing = engine.sync();
-        if (wal == null || syncing == null || wal.durable() >= offset) {
+        if (syncing == null || wal.durable() >= offset) {
             return;
         }
         AtomicReference<Subscription> once = new AtomicReference<>();

@@ -9,9 +9,9 @@ import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
+import io.cairn.wal.CommitLog;
 import io.cairn.wal.Subscription;
 import io.cairn.wal.SyncPolicy;
-import io.cairn.wal.Wal;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -185,8 +185,8 @@ final class LinkQuorum {
         epoch = voter.adopt(primary) ? primary.adopted() : null;
         confirmed = -1;
         PeerChannel open = channel;
-        Wal wal = engine.wal();
-        if (syncs == null && epoch != null && open != null && wal != null) {
+        CommitLog wal = engine.wal();
+        if (syncs == null && epoch != null && open != null) {
             syncs = wal.onDurable(position -> {
                 if (wal.policy() == SyncPolicy.ALWAYS) {
                     open.execute(this::confirm);

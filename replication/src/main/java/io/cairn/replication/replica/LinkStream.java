@@ -32,8 +32,7 @@ interface LinkStream {
             @Nullable Consumer<String> messages)
             throws IOException {
         Engine engine = context.engine();
-        Wal wal = engine.wal();
-        if (wal != null) {
+        if (engine.wal() instanceof Wal wal) {
             return new LoggedStream(engine.intake(isCurrent), wal.streamDbAt(wal.end()), messages);
         }
         AppliedState applied = engine.keyspace().state();

@@ -534,7 +534,7 @@ public final class ReplicaLink {
                 primaryIds = currentHandshake.primaryIds();
                 acknowledgements.connected(currentHandshake);
                 long commonOffset =
-                        !resync.mayRewind() || engine.wal() == null ? -1 : currentHandshake.divergenceOffset();
+                        !resync.mayRewind() || !engine.wal().isEnabled() ? -1 : currentHandshake.divergenceOffset();
                 if (commonOffset >= 0) {
                     rewind(commonOffset);
                 } else {

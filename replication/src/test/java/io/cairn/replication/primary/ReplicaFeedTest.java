@@ -17,6 +17,7 @@ import io.cairn.engine.rows.StoreFullException;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.wal.Region;
+import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -24,7 +25,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -258,7 +258,7 @@ class ReplicaFeedTest {
             ReplicaFeed feed = feeds.accept(peer, ReplicaHello.NONE.withRdbOnly(true), "?", -1);
             assertNotNull(feed);
             peer.runUntil(() -> feed.state() == ReplicaFeed.State.SEND_SNAPSHOT);
-            assertEquals(List.of(), Objects.requireNonNull(engine.wal()).pins());
+            assertEquals(List.of(), Wal.require(engine.wal()).pins());
             peer.runUntil(() -> feed.state() == ReplicaFeed.State.WAIT_ACK);
             feed.onClosed();
         }

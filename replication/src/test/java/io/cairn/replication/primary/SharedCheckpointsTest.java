@@ -17,6 +17,7 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.wal.Pin;
+import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,7 +72,7 @@ class SharedCheckpointsTest {
     private void assertReleased(Resync.Reason reason) {
         checkpoints.tick();
         assertEquals(0, checkpoints.retained());
-        assertEquals(List.of(), engine.wal().pins());
+        assertEquals(List.of(), Wal.require(engine.wal()).pins());
         assertFalse(Files.exists(directory.resolve("checkpoints/checkpoint-1")));
         assertNull(checkpoints.resume("replica", TOKEN));
         assertEquals(reason, checkpoints.reasonNotResumed(TOKEN));
@@ -84,7 +85,7 @@ class SharedCheckpointsTest {
             write(100);
             clock.addAndGet(RETENTION_MILLIS - 1);
             checkpoints.tick();
-            assertEquals(0, Pin.lastReplica(engine.wal().pins()));
+            assertEquals(0, Pin.lastReplica(Wal.require(engine.wal()).pins()));
             assertTrue(Files.exists(directory.resolve("checkpoints/checkpoint-1")));
             SharedCheckpoints.Lease resumed = checkpoints.resume("replica", TOKEN);
             assertSame(checkpoint, resumed.checkpoint());
@@ -130,7 +131,8 @@ class SharedCheckpointsTest {
         for (int i = 0; i < SharedCheckpoints.RETAINED_MAX; i++) {
             checkpoints.acquire("replica" + i, TOKEN + i).suspend();
         }
-        assertEquals(SharedCheckpoints.RETAINED_MAX, engine.wal().pins().size());
+        assertEquals(
+                SharedCheckpoints.RETAINED_MAX, Wal.require(engine.wal()).pins().size());
         assertNull(checkpoints.resume("replica", TOKEN));
         assertEquals(Resync.Reason.RESUME_EXPIRED, checkpoints.reasonNotResumed(TOKEN));
         assertNotNull(checkpoints.resume("replica0", TOKEN + 0));
@@ -157,8 +159,8 @@ class SharedCheckpointsTest {
         SharedCheckpoints.Lease current = checkpoints.resume("replica", TOKEN);
         stale.suspend();
         assertEquals(0, checkpoints.retained());
-        assertEquals(1, engine.wal().pins().size());
+        assertEquals(1, Wal.require(engine.wal()).pins().size());
         current.close();
-        assertEquals(List.of(), engine.wal().pins());
+        assertEquals(List.of(), Wal.require(engine.wal()).pins());
     }
 }

@@ -358,7 +358,7 @@ final class SimulatedNode {
     }
 
     Wal wal() {
-        return Objects.requireNonNull(engine.wal());
+        return Wal.require(engine.wal());
     }
 
     /** Connects to other nodes. */

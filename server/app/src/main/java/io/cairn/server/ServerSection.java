@@ -102,12 +102,12 @@ final class ServerSection {
             loading.state(fields);
             saves.accept(fields);
             loading.progress(fields);
-            Wal wal = engine.wal();
+            boolean hasWal = engine.wal().isEnabled();
             String error = engine.context().refusal();
             // The WAL takes the place of the append-only file. Clients that see one send WAITAOF instead of WAIT,
             // which a Redis replica with appendonly no never confirms.
-            boolean hasAof = wal != null && configuration.isYes(Directives.APPENDONLY);
-            fields.add("wal_enabled", wal == null ? 0 : 1)
+            boolean hasAof = hasWal && configuration.isYes(Directives.APPENDONLY);
+            fields.add("wal_enabled", hasWal ? 1 : 0)
                     .add("aof_enabled", hasAof ? 1 : 0)
                     .add("aof_last_write_status", InfoValues.status(error == null))
                     .add("aof_last_rewrite_time_sec", -1)
@@ -119,7 +119,7 @@ final class ServerSection {
                             + " module_fork_in_progress module_fork_last_cow_size rdb_last_cow_size")
                     .add("rdb_last_load_keys_expired", loading.expiredKeys())
                     .add("rdb_last_load_keys_loaded", engine.loadedKeys());
-            if (wal != null) {
+            if (engine.wal() instanceof Wal wal) {
                 fields.add("aof_current_size", wal.end() - wal.start())
                         .add(
                                 "aof_base_size",

@@ -16,6 +16,8 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
+import io.cairn.wal.CommitLog;
+import io.cairn.wal.NoWal;
 import io.cairn.wal.RecordInDoubtException;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
@@ -63,7 +65,7 @@ public final class Keyspace implements AutoCloseable {
 
     private final RowStore store;
     private final @Nullable ReadPool readPool;
-    private final @Nullable Wal wal;
+    private final CommitLog wal;
     private final AppliedState state;
     private final Versions versions;
     private final AtomicReference<@Nullable LiveSize> liveSize; // shared by the keyspaces that have the same rows
@@ -80,7 +82,7 @@ public final class Keyspace implements AutoCloseable {
     private volatile Divergence divergence = Divergence.unrecorded();
 
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
-    public Keyspace(RowStore store, @Nullable Wal wal, AppliedState state) {
+    public Keyspace(RowStore store, @Nullable CommitLog wal, AppliedState state) {
         this(store, wal, state, new Versions(state.versions()), new AtomicReference<>(), new ReentrantLock());
         state.storedIn(store);
         markUnknown();
@@ -88,20 +90,20 @@ public final class Keyspace implements AutoCloseable {
 
     private Keyspace(
             RowStore store,
-            @Nullable Wal wal,
+            @Nullable CommitLog wal,
             AppliedState state,
             Versions versions,
             AtomicReference<@Nullable LiveSize> liveSize,
             ReentrantLock commitLock) {
         this.liveSize = liveSize;
         this.store = store;
-        this.wal = wal;
+        this.wal = wal instanceof Wal enabled ? enabled : new NoWal(state::offset);
         this.state = state;
         this.versions = versions;
         this.commitLock = commitLock;
         this.readPool = store instanceof DiskStore disk ? disk.readPool() : null;
-        if (wal != null && store instanceof DiskStore disk) {
-            disk.beforeFlush(() -> sync(wal));
+        if (wal instanceof Wal enabled && store instanceof DiskStore disk) {
+            disk.beforeFlush(() -> sync(enabled));
         }
     }
 
@@ -190,8 +192,7 @@ public final class Keyspace implements AutoCloseable {
      * WAL.
      */
     public long recoverableOffset() {
-        Wal log = wal;
-        return log == null ? -1 : Math.min(state.offset(), log.durable());
+        return Math.min(state.offset(), wal.durable());
     }
 
     /** The rows. */
@@ -234,8 +235,8 @@ public final class Keyspace implements AutoCloseable {
         }
     }
 
-    /** Returns the WAL, or null if the memory engine runs without one. */
-    public @Nullable Wal wal() {
+    /** Returns the WAL, which the memory engine may have disabled. */
+    public CommitLog wal() {
         return wal;
     }
 
@@ -246,8 +247,7 @@ public final class Keyspace implements AutoCloseable {
 
     /** Returns the replication offset: the end of the WAL, or the applied offset if there is no WAL. */
     public long end() {
-        Wal log = wal;
-        return log == null ? state.offset() : log.end();
+        return wal.end();
     }
 
     /** Returns the number of bytes that are in the WAL but not yet applied. */
@@ -259,8 +259,7 @@ public final class Keyspace implements AutoCloseable {
     public @Nullable String failure() {
         Throwable cause = failure;
         cause = cause == null ? store.failure() : cause;
-        Wal log = wal;
-        cause = cause == null && log != null ? log.failure() : cause;
+        cause = cause == null ? wal.failure() : cause;
         if (isFrozen || cause == null) {
             return isFrozen ? Refusal.REPAIRING.text() : null;
         }
@@ -381,10 +380,7 @@ public final class Keyspace implements AutoCloseable {
         commitLock.lock();
         try {
             persistIdentity();
-            Wal log = wal;
-            if (log != null) {
-                log.identity(next);
-            }
+            wal.identity(next);
             steps.at(Step.IDENTITY_LOGGED);
             state.identity(next);
             writeIdentity();
@@ -531,7 +527,7 @@ public final class Keyspace implements AutoCloseable {
                 // The WAL has changes that the rows lack, so nothing more may be written, whatever the cause.
                 StorageException known =
                         failure != null && e instanceof StorageException latched ? latched : latch("commit failed", e);
-                throw wal != null && commit.log().size() > 0 ? new OutcomeUnknownException(known) : known;
+                throw wal.isEnabled() && commit.log().size() > 0 ? new OutcomeUnknownException(known) : known;
             }
         } finally {
             commitLock.unlock();
@@ -590,42 +586,19 @@ public final class Keyspace implements AutoCloseable {
         ByteBuffer prefix = firstDb < 0 || firstDb == state.streamDb() && !selects
                 ? NOTHING
                 : ByteBuffer.wrap(RequestEncoder.encode("SELECT", Integer.toString(firstDb)));
-        Wal log = wal;
-        if (log == null) {
-            state.advance(state.offset() + prefix.remaining() + commit.log().size(), dbAfter);
-            selects &= firstDb < 0;
-            return;
-        }
         appendLock.lock();
         try {
-            if (log.end() != state.offset()) {
+            if (wal.end() != state.offset()) {
                 throw new StorageException(
-                        "MISCONF the WAL ends at " + log.end() + ", but the applied offset is " + state.offset());
+                        "MISCONF the WAL ends at " + wal.end() + ", but the applied offset is " + state.offset());
             }
-            state.advance(append(log, prefix, commit.log(), dbAfter, commit.nowMillis()), dbAfter);
+            state.advance(wal.append(prefix, commit.log().parts(), dbAfter, commit.nowMillis()), dbAfter);
             selects &= firstDb < 0;
         } catch (IOException e) {
             throw refused(e);
         } finally {
             appendLock.unlock();
         }
-    }
-
-    /** Appends one record, without first copying large values into a single buffer. */
-    private static long append(Wal log, ByteBuffer prefix, Commit.Log units, int dbAfter, long nowMillis)
-            throws IOException {
-        List<ByteBuffer> parts = units.parts();
-        if (parts.size() == 1) {
-            return log.append(prefix, parts.get(0), dbAfter, nowMillis);
-        }
-        log.dropParts();
-        long rest = units.size();
-        log.appendPart(prefix, rest);
-        for (ByteBuffer part : parts) {
-            rest -= part.remaining();
-            log.appendPart(part, rest);
-        }
-        return log.completeParts(dbAfter, nowMillis);
     }
 
     private static StorageException refused(IOException e) {
@@ -664,10 +637,9 @@ public final class Keyspace implements AutoCloseable {
 
     /** See {@link Wal#rollIfCorrupt}. */
     public boolean rollCorruptWal() throws IOException {
-        Wal log = wal;
         appendLock.lock();
         try {
-            return log == null || log.rollIfCorrupt();
+            return Wal.require(wal).rollIfCorrupt();
         } finally {
             appendLock.unlock();
         }
@@ -678,10 +650,7 @@ public final class Keyspace implements AutoCloseable {
     }
 
     private void toLog(LogWork work) {
-        Wal log = wal;
-        if (log == null) {
-            throw new IllegalStateException("WAL is required");
-        }
+        Wal log = Wal.require(wal);
         requireSound();
         appendLock.lock();
         try {
@@ -734,13 +703,10 @@ public final class Keyspace implements AutoCloseable {
     @Override
     public void close() {
         store.close();
-        Wal log = wal;
-        if (log != null) {
-            try {
-                log.close();
-            } catch (IOException e) {
-                throw new StorageException("the WAL could not be closed cleanly", e);
-            }
+        try {
+            wal.close();
+        } catch (IOException e) {
+            throw new StorageException("the WAL could not be closed cleanly", e);
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.cairn.engine.keyspace.state;
 
-import io.cairn.wal.Wal;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -105,8 +104,7 @@ public final class WriteAdmission {
 
     /** The store has too much unflushed data, the WAL too much unsynced data, or too many dropped values are unmeasured. */
     private static boolean isDiskBehind(Keyspace keyspace) {
-        Wal wal = keyspace.wal();
-        return keyspace.store().isBehind() || (wal != null && wal.isBehind()) || isMeasuringBehind(keyspace);
+        return keyspace.store().isBehind() || keyspace.wal().isBehind() || isMeasuringBehind(keyspace);
     }
 
     private static boolean hasHeadroom(Keyspace keyspace) {

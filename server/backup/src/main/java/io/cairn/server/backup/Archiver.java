@@ -12,6 +12,7 @@ import io.cairn.server.backup.archive.Moments;
 import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.backup.storage.Cancellation;
 import io.cairn.server.backup.storage.IoErrors;
+import io.cairn.wal.CommitLog;
 import io.cairn.wal.CorruptWalException;
 import io.cairn.wal.FsDirectory;
 import io.cairn.wal.LocalFiles;
@@ -128,9 +129,9 @@ final class Archiver {
     }
 
     /** Pins the unarchived WAL. This precedes any transfer, because the destination may block for a long time. */
-    private void hold(@Nullable Wal wal) {
+    private void hold(CommitLog log) {
         Progress known = progress;
-        if (wal != null && known != null && known.continuesIn(wal)) {
+        if (log instanceof Wal wal && known != null && known.continuesIn(wal)) {
             isPinned(wal, known.position());
         }
     }
@@ -263,10 +264,9 @@ final class Archiver {
 
     /** Fails unless the history passes through the checkpoint. */
     private Progress requireContinued(Checkpoint checkpoint, @Nullable Progress known) throws IOException {
-        Wal wal = engine.wal();
         AppliedState state = checkpoint.state();
         if (known == null
-                || wal == null
+                || !(engine.wal() instanceof Wal wal)
                 || known.start() > state.offset()
                 || !known.continuesIn(wal)
                 || !wal.identity().isValid(state.identity().id(), state.offset())) {
@@ -302,8 +302,8 @@ final class Archiver {
      */
     synchronized void limit() {
         Pin held = pin;
-        Wal wal = engine.wal();
-        if (held == null || wal == null || pinned != wal) { // the offsets of different WALs are not comparable
+        CommitLog wal = engine.wal();
+        if (held == null || pinned != wal) { // the offsets of different WALs are not comparable
             return;
         }
         long bytes = wal.end() - held.position();
@@ -407,17 +407,16 @@ final class Archiver {
      * history.
      */
     private boolean round(boolean isFlush, boolean isClaim) throws IOException {
-        Wal wal = engine.wal(); // read first: the rest of a replaced WAL is preserved before the new WAL appears
-        hold(wal);
-        boolean isEmptyReplica =
-                wal != null && wal.end() == 0 && !engine.context().primary();
+        CommitLog log = engine.wal(); // read first: the rest of a replaced WAL is preserved before the new WAL appears
+        hold(log);
+        boolean hasData = log.isEnabled() && (log.end() != 0 || engine.context().primary());
         if (isClaim) {
-            if (wal == null || isEmptyReplica) {
+            if (!hasData) {
                 throw new IOException(NO_DATA);
             }
-            restart(wal);
+            restart(Wal.require(log));
         }
-        if (!isOwner && (progress != null || wal != null && !isEmptyReplica)) {
+        if (!isOwner && (progress != null || hasData)) {
             destination.acquire(progress, stagedName(), () -> closed);
             isOwner = true;
         }
@@ -425,9 +424,10 @@ final class Archiver {
         if (Files.exists(rest())) {
             sendRest();
         }
-        if (wal == null || isEmptyReplica) {
+        if (!hasData) {
             return true;
         }
+        Wal wal = Wal.require(log);
         Progress known = progress;
         if (known == null
                 || !known.continuesIn(wal)

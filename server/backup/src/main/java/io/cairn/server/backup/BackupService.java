@@ -165,8 +165,7 @@ public final class BackupService implements AutoCloseable {
     }
 
     private void replaced(Keyspace keyspace) {
-        Wal wal = keyspace.wal();
-        if (archiver != null && wal != null) {
+        if (archiver != null && keyspace.wal() instanceof Wal wal) {
             archiver.replaced(wal);
         }
     }

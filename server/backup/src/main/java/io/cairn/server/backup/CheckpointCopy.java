@@ -58,8 +58,7 @@ final class CheckpointCopy {
     }
 
     Manifest take(Destination destination, Placement placement) throws IOException {
-        Wal wal = engine.wal();
-        if (wal == null) {
+        if (!(engine.wal() instanceof Wal wal)) {
             throw new IOException("a base backup needs the WAL, and this server runs with wal no: use SAVE");
         }
         // A full resync may replace the store during the backup, and the new store reuses file names.

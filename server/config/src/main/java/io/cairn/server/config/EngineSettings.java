@@ -13,7 +13,6 @@ import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.engine.rows.rocks.OptionString;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.SyncPolicy;
-import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
@@ -338,20 +337,14 @@ public final class EngineSettings {
     }
 
     private static void sync(Engine engine, SyncPolicy policy) {
-        Wal wal = engine.wal();
-        if (wal != null) {
-            try {
-                wal.policy(policy);
-            } catch (IOException e) {
-                throw new ConfigException("could not apply the sync policy to the WAL: " + e.getMessage());
-            }
+        try {
+            engine.wal().policy(policy);
+        } catch (IOException e) {
+            throw new ConfigException("could not apply the sync policy to the WAL: " + e.getMessage());
         }
     }
 
     private void retain(Engine engine) {
-        Wal wal = engine.wal();
-        if (wal != null) {
-            wal.retention(number(Directives.WAL_RETENTION_BYTES), retentionMillis());
-        }
+        engine.wal().retention(number(Directives.WAL_RETENTION_BYTES), retentionMillis());
     }
 }

@@ -115,8 +115,7 @@ record CrashedState(Map<String, String> values, WalIdentity identity, long offse
     }
 
     private static Contents replayed(Engine engine) throws IOException {
-        Wal wal = engine.wal();
-        if (wal == null) {
+        if (!(engine.wal() instanceof Wal wal)) {
             throw new AssertionError("no log");
         }
         assertEquals(0, wal.start(), "first position of the log");

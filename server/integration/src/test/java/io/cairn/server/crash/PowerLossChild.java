@@ -19,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * The process that {@link PowerLossIT} records. It takes an engine through the operations that change its files: writes,
@@ -121,7 +120,7 @@ final class PowerLossChild {
     }
 
     private Wal wal() {
-        return Objects.requireNonNull(engine.wal());
+        return Wal.require(engine.wal());
     }
 
     private void promise() throws IOException {

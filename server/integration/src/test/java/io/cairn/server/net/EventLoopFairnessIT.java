@@ -10,7 +10,6 @@ import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -33,7 +32,7 @@ final class EventLoopFairnessIT {
                 RawClient wire = server.connect()) {
             assertEquals(":1\r\n", wire.call("INCR", "a"));
             AtomicInteger commits = new AtomicInteger();
-            Wal log = Objects.requireNonNull(server.context().keyspace().wal());
+            Wal log = Wal.require(server.context().keyspace().wal());
             log.onAppend(commits::incrementAndGet);
             wire.send("DEBUG SLEEP 0.2\r\n" + "INCR a\r\n".repeat(MANY));
             assertEquals("+OK\r\n", wire.reply());
@@ -81,7 +80,7 @@ final class EventLoopFairnessIT {
             AtomicInteger commits = new AtomicInteger();
             CompletableFuture<Void> held = new CompletableFuture<>();
             CompletableFuture<Void> sent = new CompletableFuture<>();
-            Objects.requireNonNull(server.context().keyspace().wal()).onAppend(() -> {
+            Wal.require(server.context().keyspace().wal()).onAppend(() -> {
                 if (commits.incrementAndGet() == 20) {
                     held.complete(null);
                     sent.join();

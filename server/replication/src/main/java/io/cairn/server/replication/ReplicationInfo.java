@@ -15,6 +15,7 @@ import io.cairn.server.config.Directives;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.replication.check.ReplicaChecks;
+import io.cairn.wal.CommitLog;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
@@ -241,8 +242,7 @@ final class ReplicationInfo {
 
     /** Returns the age of the oldest WAL record after a position, or 0 if there is none. */
     private long ageMillis(long position) {
-        Wal wal = engine.wal();
-        if (wal == null || position >= wal.end() || position < wal.start()) {
+        if (!(engine.wal() instanceof Wal wal) || position >= wal.end() || position < wal.start()) {
             return 0;
         }
         try {
@@ -253,13 +253,13 @@ final class ReplicationInfo {
     }
 
     private void log(InfoSection.Fields fields) {
-        Wal wal = engine.wal();
-        long start = wal == null ? engine.offset() : wal.start();
-        fields.add("repl_backlog_active", wal == null ? 0 : 1);
+        CommitLog log = engine.wal();
+        long start = log.start();
+        fields.add("repl_backlog_active", log.isEnabled() ? 1 : 0);
         fields.add("repl_backlog_size", configuration.number(Directives.WAL_RETENTION_BYTES));
         fields.add("repl_backlog_first_byte_offset", start + 1);
         fields.add("repl_backlog_histlen", engine.offset() - start);
-        if (wal != null) {
+        if (log instanceof Wal wal) {
             fields.add("repl_log_pins", wal.pins().size());
             long ageMillis = ageMillis(wal.start());
             fields.add("repl_backlog_seconds", Math.max(0, ageMillis) / 1000);

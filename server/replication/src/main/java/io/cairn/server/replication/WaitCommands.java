@@ -73,7 +73,7 @@ final class WaitCommands {
             throw new CommandException("ERR WAITAOF cannot be used with replica instances. Please also note that writes"
                     + " to replicas are just local and are not propagated.");
         }
-        if (local == 1 && engine.wal() == null) {
+        if (local == 1 && !engine.wal().isEnabled()) {
             throw new CommandException("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
         }
         Wanted wanted = new Wanted(written(call), true, local == 1, (int) Math.min(Integer.MAX_VALUE, replicas));

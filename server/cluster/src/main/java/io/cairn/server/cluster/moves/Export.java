@@ -17,7 +17,6 @@ import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +74,7 @@ final class Export implements Runnable {
         this.node = node;
         this.move = move;
         this.snapshots = snapshots;
-        this.wal = Objects.requireNonNull(node.engine().wal());
+        this.wal = Wal.require(node.engine().wal());
     }
 
     /** Cancels the migration unless the target may already have taken the slots. Callable from any thread. */

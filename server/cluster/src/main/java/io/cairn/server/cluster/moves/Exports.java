@@ -48,7 +48,7 @@ public final class Exports implements AutoCloseable {
         if (now.myself().is(NodeFlag.REPLICA)) {
             throw new CommandException("ERR Slot migration can only be used on primary nodes.");
         }
-        if (node.engine().wal() == null) {
+        if (!node.engine().wal().isEnabled()) {
             throw new CommandException("ERR Atomic slot migration requires the WAL, which is disabled (wal no)");
         }
         if (node.engine().context().committed().lacksReplicas()) {

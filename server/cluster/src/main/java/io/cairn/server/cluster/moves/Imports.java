@@ -285,7 +285,7 @@ public final class Imports implements AutoCloseable {
         AckWaiters.Wanted all = new AckWaiters.Wanted(
                 end,
                 false,
-                context.keyspace().wal() != null,
+                context.keyspace().wal().isEnabled(),
                 context.committed().isActive() ? 0 : feeds.goodReplicas(REPLICA_LAG_MILLIS));
         long untilMillis = context.clock().monotonicMillis() + maxMillis;
         feeds.waiters()

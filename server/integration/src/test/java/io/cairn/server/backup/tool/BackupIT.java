@@ -26,7 +26,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
@@ -347,7 +346,7 @@ final class BackupIT {
 
     private static void retain(RunningServer server) throws IOException {
         Keyspace keyspace = server.context().keyspace();
-        Wal wal = Objects.requireNonNull(keyspace.wal());
+        Wal wal = Wal.require(keyspace.wal());
         wal.floor(keyspace.durableOffset());
         wal.retain(System.currentTimeMillis());
     }

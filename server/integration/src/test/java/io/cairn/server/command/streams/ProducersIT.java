@@ -12,6 +12,7 @@ import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
+import io.cairn.wal.Wal;
 import io.cairn.wal.WalReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,7 +21,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -145,7 +145,7 @@ final class ProducersIT {
             assertEquals(id, client.text("XADD", "s", "IDMP", "p", name, "*", "any", "thing"));
             byte[] log;
             try (WalReader reader =
-                    Objects.requireNonNull(server.context().keyspace().wal()).reader(0)) {
+                    Wal.require(server.context().keyspace().wal()).reader(0)) {
                 ByteBuffer bytes = ByteBuffer.allocate(1 << 16);
                 while (reader.available() > 0 && reader.read(bytes) > 0) {
                     // as far as it goes

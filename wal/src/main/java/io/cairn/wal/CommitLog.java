@@ -1,0 +1,105 @@
+package io.cairn.wal;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node commits to: a {@link Wal}, or {@link NoWal} if the WAL is disabled. It has the operations that make sense
+ * for both. Reading, pinning and copying exist only in {@link Wal}, so a feature that needs them has to state what it does
+ * without one.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public interface CommitLog extends Closeable {
+    /** Whether this is a {@link Wal}. */
+    boolean isEnabled();
+
+    /** The oldest retained position. */
+    long start();
+
+    /** The position after the last appended byte. */
+    long end();
+
+    /** The position up to which all bytes are known to be on stable storage, or -1 without a WAL. */
+    long durable();
+
+    /** The position up to which data may be sent to replicas under the current sync policy, or -1 without a WAL. */
+    long replicable();
+
+    /** The current sync policy. */
+    SyncPolicy policy();
+
+    /** Changes the sync policy. {@link GroupSync} applies it from its next iteration. */
+    void policy(SyncPolicy next) throws IOException;
+
+    /** Changes the retention size and time; see {@link WalOptions}. */
+    void retention(long bytes, long millis);
+
+    /**
+     * Changes the replication ids. On return, the change and all previous appends are durable. Former ids that end
+     * before the start of the WAL are dropped.
+     */
+    void identity(WalIdentity next) throws IOException;
+
+    /** Appends a prefix and parts as one record, without first copying them into one buffer, and returns the new end. */
+    long append(ByteBuffer prefix, List<ByteBuffer> parts, int streamDb, long recordMillis) throws IOException;
+
+    /**
+     * Whether syncing lags too far behind appending. Appends still succeed, because appenders hold locks. A caller that
+     * is about to append and holds no lock should wait until this returns false.
+     */
+    boolean isBehind();
+
+    /**
+     * Makes all previous appends durable. Callers that arrive while a sync is in progress share the next one.
+     *
+     * @throws WalFailedException if this or an earlier sync failed; the state on disk is then unknown, and a successful
+     *     retry would prove nothing
+     */
+    void sync() throws IOException;
+
+    /** Whether a sync is in progress. */
+    boolean isSyncing();
+
+    /** The number of syncs of a segment or the directory, which also grows while a group sync is in progress. */
+    long syncedFiles();
+
+    /** The storage failure that stopped the WAL, or null if there was none. */
+    @Nullable
+    IOException failure();
+
+    /** Calls {@code listener} on the syncing thread with each new durable position, in order; it must not block. */
+    Subscription onDurable(LongConsumer listener);
+
+    /** Calls {@code listener} once when the WAL fails, on the thread that detected the failure. */
+    Subscription onFailure(Consumer<IOException> listener);
+
+    /**
+     * The position from which no corruption is known. A replica that needs earlier bytes must not be served from the
+     * WAL.
+     */
+    long intactFrom();
+
+    /** The base positions of the segments, in ascending order. */
+    List<Long> bases();
+
+    /**
+     * Verifies both files of a segment, even if it has been verified before, and returns the size of its records.
+     *
+     * @param files this WAL's directory, through which the caller can bypass the page cache
+     * @throws CorruptWalException if the segment is corrupt or unreadable; {@link #intactFrom} then moves past it
+     */
+    long scrubSegment(long base, Directory files) throws IOException;
+
+    /**
+     * Verifies the identity file, and rewrites it from memory if it is corrupt. Returns whether it was intact.
+     *
+     * @param files this WAL's directory, through which the caller can bypass the page cache
+     */
+    boolean scrubIdentity(Directory files) throws IOException;
+}

@@ -1,0 +1,128 @@
+package io.cairn.wal;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The log of a node that runs with {@code wal no}. It discards every record, so it is always empty and never fails, and
+ * nothing becomes durable. The replication offset advances nevertheless.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class NoWal implements CommitLog {
+    private final LongSupplier offset;
+
+    /** Creates a log that starts and ends at the applied offset, which the caller advances after each append. */
+    public NoWal(LongSupplier offset) {
+        this.offset = offset;
+    }
+
+    @Override
+    public boolean isEnabled() {
+        return false;
+    }
+
+    @Override
+    public long start() {
+        return offset.getAsLong();
+    }
+
+    @Override
+    public long end() {
+        return offset.getAsLong();
+    }
+
+    @Override
+    public long durable() {
+        return -1;
+    }
+
+    @Override
+    public long replicable() {
+        return -1;
+    }
+
+    @Override
+    public SyncPolicy policy() {
+        return SyncPolicy.NO;
+    }
+
+    @Override
+    public void policy(SyncPolicy next) {}
+
+    @Override
+    public void retention(long bytes, long millis) {}
+
+    @Override
+    public void identity(WalIdentity next) {}
+
+    @Override
+    public long append(ByteBuffer prefix, List<ByteBuffer> parts, int streamDb, long recordMillis) {
+        long end = end() + prefix.remaining();
+        for (ByteBuffer part : parts) {
+            end += part.remaining();
+        }
+        return end;
+    }
+
+    @Override
+    public boolean isBehind() {
+        return false;
+    }
+
+    @Override
+    public void sync() {}
+
+    @Override
+    public boolean isSyncing() {
+        return false;
+    }
+
+    @Override
+    public long syncedFiles() {
+        return 0;
+    }
+
+    @Override
+    public @Nullable IOException failure() {
+        return null;
+    }
+
+    @Override
+    public Subscription onDurable(LongConsumer listener) {
+        return () -> {};
+    }
+
+    @Override
+    public Subscription onFailure(Consumer<IOException> listener) {
+        return () -> {};
+    }
+
+    @Override
+    public long intactFrom() {
+        return 0;
+    }
+
+    @Override
+    public List<Long> bases() {
+        return List.of();
+    }
+
+    @Override
+    public long scrubSegment(long base, Directory files) {
+        return 0;
+    }
+
+    @Override
+    public boolean scrubIdentity(Directory files) {
+        return true;
+    }
+
+    @Override
+    public void close() {}
+}
