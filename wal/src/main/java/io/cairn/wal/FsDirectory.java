@@ -43,11 +43,6 @@ public final class FsDirectory implements Directory {
         return new FsDirectory(path, true);
     }
 
-    /** The directory's path. */
-    public Path path() {
-        return path;
-    }
-
     @Override
     public List<String> list() throws IOException {
         try (Stream<Path> files = Files.list(path)) {

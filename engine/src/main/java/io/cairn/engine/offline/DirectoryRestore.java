@@ -221,11 +221,6 @@ public final class DirectoryRestore implements Closeable {
         new Collector(context).runToEnd();
     }
 
-    /** Makes the commands executed so far durable. */
-    public void keep() {
-        context.keyspace().store().flush();
-    }
-
     /** Marks the rows as not resumable: after an interruption the replay starts from the beginning. */
     public void restart() throws IOException {
         staging.record(ResumeNote.Kind.RESTORE, COPYING, what);

@@ -85,11 +85,6 @@ public final class ReplicaWalWriter {
         }
     }
 
-    /** Returns the number of bytes that are in the WAL but not yet applied. */
-    public long lagBytes() {
-        return context.keyspace().lagBytes();
-    }
-
     /**
      * Fails if the WAL was {@link io.cairn.engine.Engine#renew reopened} in the middle of a unit, since the earlier
      * parts are then lost.

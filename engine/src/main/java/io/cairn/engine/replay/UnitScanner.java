@@ -21,11 +21,6 @@ public final class UnitScanner {
     private int unitDb;
     private int unitEnd;
 
-    /** Starts at a unit boundary with {@code db} selected (-1 for none). */
-    public UnitScanner(int db) {
-        this(db, false);
-    }
-
     /** @param stopsAtMessages whether a scan stops {@linkplain #isAtMessage at a message} instead of rejecting it */
     public UnitScanner(int db, boolean stopsAtMessages) {
         this.stopsAtMessages = stopsAtMessages;

@@ -80,7 +80,7 @@ class UnitScannerTest {
             stream.unit();
         }
         byte[] all = stream.bytes.toByteArray();
-        UnitScanner scanner = new UnitScanner(-1);
+        UnitScanner scanner = new UnitScanner(-1, false);
         ByteBuffer buffer = ByteBuffer.wrap(all).limit(0);
         int most = 1 + random.nextInt(random.nextBoolean() ? 3 : 200);
         for (int at = 0; at < all.length; ) {
@@ -98,7 +98,7 @@ class UnitScannerTest {
     @Test
     void reportsMissingBytesOfALargeArgument() {
         byte[] begun = "*2\r\n$3\r\nSET\r\n$500\r\nabc".getBytes(US_ASCII);
-        UnitScanner scanner = new UnitScanner(0);
+        UnitScanner scanner = new UnitScanner(0, false);
         scanner.scan(ByteBuffer.wrap(begun));
         assertEquals(-1, scanner.unitEnd());
         assertEquals(497, scanner.minRemaining());
@@ -122,7 +122,7 @@ class UnitScannerTest {
             })
     void refusesMalformedInputAndKeepsTheLastUnitEnd(String damage) {
         byte[] bytes = ("*1\r\n$4\r\nPING\r\n" + damage).getBytes(US_ASCII);
-        UnitScanner scanner = new UnitScanner(0);
+        UnitScanner scanner = new UnitScanner(0, false);
         assertThrows(ProtocolException.class, () -> scanner.scan(ByteBuffer.wrap(bytes)));
         assertEquals(14, scanner.unitEnd());
         assertTrue(scanner.db() == 0);

@@ -233,11 +233,6 @@ public final class ReplicaLink {
         connector.execute(() -> disconnect("replication from this primary was stopped"));
     }
 
-    /** Closes the current connection, after which the link reconnects. May be called from any thread. */
-    public void cut(String reason) {
-        connector.execute(() -> disconnect(reason));
-    }
-
     /** Runs periodic work: reconnects, timeouts and acknowledgements. Called on the link thread. */
     public void tick() {
         if (stopped) {

@@ -4,6 +4,7 @@ import io.cairn.engine.directory.Staging;
 import io.cairn.snapshot.chunk.ChunkDecoder;
 import io.cairn.snapshot.chunk.ChunkParser;
 import io.cairn.wal.LocalFiles;
+import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;
@@ -204,18 +205,8 @@ final class SegmentLoader {
     void stop() {
         isStopped = true;
         staging.cancel();
-        boolean interrupted = false;
         synchronized (this) {
-            while (running > 0) {
-                try {
-                    wait();
-                } catch (InterruptedException e) {
-                    interrupted = true;
-                }
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
+            Threads.waitWhile(this, () -> running > 0);
         }
     }
 }

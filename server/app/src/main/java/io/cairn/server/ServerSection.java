@@ -34,10 +34,6 @@ final class ServerSection {
         this.startedMillis = engine.clock().monotonicMillis();
     }
 
-    String runId() {
-        return runId;
-    }
-
     InfoSection server() {
         return new InfoSection("Server", true, fields -> {
             long now = engine.clock().wallMillis();

@@ -30,11 +30,6 @@ public final class DumpDigest extends KeyDigests {
         /** The sum of an empty keyspace. */
         public static final Sum EMPTY = new Sum(0, 0, 0, 0);
 
-        /** Combines the sums of two parts of a keyspace. */
-        public Sum plus(Sum other) {
-            return new Sum(keys + other.keys, elements + other.elements, high + other.high, low + other.low);
-        }
-
         /** The digest as 32 hexadecimal digits. */
         public String hex() {
             return HexFormat.of().toHexDigits(high) + HexFormat.of().toHexDigits(low);

@@ -2,7 +2,6 @@ package io.cairn.snapshot.rdb;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
-import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Objects;
 
@@ -52,24 +51,6 @@ public final class Crc64 {
         }
         for (; at < end; at++) {
             sum = sum >>> 8 ^ TABLE[(int) (sum ^ bytes[at]) & 0xFF];
-        }
-        return sum;
-    }
-
-    /** Updates {@code crc} with the buffer's remaining bytes, without changing its position or limit. */
-    public static long update(long crc, ByteBuffer bytes) {
-        if (bytes.hasArray()) {
-            return update(crc, bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
-        }
-        ByteBuffer view = bytes.duplicate().order(ByteOrder.LITTLE_ENDIAN);
-        int at = view.position();
-        int end = view.limit();
-        long sum = crc;
-        for (int last = end - STRIDE; at <= last; at += STRIDE) {
-            sum = group(sum ^ view.getLong(at), view.getLong(at + 8));
-        }
-        for (; at < end; at++) {
-            sum = sum >>> 8 ^ TABLE[(int) (sum ^ view.get(at)) & 0xFF];
         }
         return sum;
     }

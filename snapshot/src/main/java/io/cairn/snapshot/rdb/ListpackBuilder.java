@@ -17,11 +17,6 @@ final class ListpackBuilder {
         entries = 0;
     }
 
-    /** The current size in bytes, including the terminator. */
-    int bytes() {
-        return at + 1;
-    }
-
     void add(byte[] text) {
         long number = text.length <= 11 ? DecimalText.parse(text) : DecimalText.NONE;
         if (number != DecimalText.NONE) {

@@ -5,7 +5,6 @@ import io.cairn.engine.entry.ValueType;
 /** The constants of the RDB format: opcodes, value types, and length and string encodings. */
 final class RdbCodes {
     static final int NEWEST_READ = 14;
-    static final int WRITTEN = 9;
     /** The RDB version of Valkey 9, which is numbered independently of Redis. */
     static final int VALKEY = 80;
     /** Earlier versions have no checksum at the end. */

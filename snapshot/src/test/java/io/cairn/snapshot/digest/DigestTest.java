@@ -38,7 +38,12 @@ class DigestTest {
         for (Map.Entry<String, Dump.Entry> entry : entries) {
             Dump one = new Dump();
             one.entries().put(entry.getKey(), entry.getValue());
-            parts = parts.plus(digest(one));
+            DumpDigest.Sum part = digest(one);
+            parts = new DumpDigest.Sum(
+                    parts.keys() + part.keys(),
+                    parts.elements() + part.elements(),
+                    parts.high() + part.high(),
+                    parts.low() + part.low());
         }
         assertEquals(expected, parts);
         assertEquals(dump.entries().size(), expected.keys());

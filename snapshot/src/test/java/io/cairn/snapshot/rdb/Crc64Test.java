@@ -2,7 +2,6 @@ package io.cairn.snapshot.rdb;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -22,13 +21,6 @@ class Crc64Test {
             for (int to = from; to <= bytes.length; to++) {
                 long expected = bitByBit(bytes, from, to);
                 assertEquals(expected, Crc64.update(0, bytes, from, to - from));
-                assertEquals(expected, Crc64.update(0, ByteBuffer.wrap(bytes, from, to - from)));
-                ByteBuffer direct = ByteBuffer.allocateDirect(bytes.length)
-                        .put(bytes)
-                        .position(from)
-                        .limit(to);
-                assertEquals(expected, Crc64.update(0, direct));
-                assertEquals(from, direct.position());
             }
         }
     }

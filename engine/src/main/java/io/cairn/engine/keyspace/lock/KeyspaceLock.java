@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.lock;
 
+import io.cairn.wal.Threads;
 import io.cairn.wal.time.Stopwatch;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -7,7 +8,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,7 +104,7 @@ public final class KeyspaceLock {
 
     private synchronized void enterWhenOpen(int owner) {
         atGate++;
-        await(this::isClosed);
+        Threads.waitWhile(this, this::isClosed);
         atGate--;
         count(owner); // the gate closes only under this monitor, so it is still open
         if (owed > 0 && --owed == 0) {
@@ -238,7 +238,7 @@ public final class KeyspaceLock {
      */
     private @Nullable BlockingBatch close() {
         synchronized (this) {
-            await(() -> owed > 0);
+            Threads.waitWhile(this, () -> owed > 0);
             closer = Thread.currentThread();
         }
         long closedNanos = Stopwatch.nanos();
@@ -280,20 +280,5 @@ public final class KeyspaceLock {
             }
         }
         return -1;
-    }
-
-    /** Waits on the monitor, which is held, while the condition is true. */
-    private void await(BooleanSupplier condition) {
-        boolean interrupted = false;
-        while (condition.getAsBoolean()) {
-            try {
-                wait();
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

@@ -14,7 +14,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.random.RandomGenerator;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -340,16 +339,6 @@ public final class AppliedState {
     /** Namespace of a key. */
     public int namespace(int db, byte[] key) {
         return namespaces[space(db, key)];
-    }
-
-    /** Returns the namespaces that hold a database's keys. */
-    public int[] namespacesInUse(int db) {
-        return !hasSlots
-                ? new int[] {namespace(db)}
-                : IntStream.range(0, KeySlot.COUNT)
-                        .filter(slot -> keys.get(slot) > 0)
-                        .map(slot -> namespaces[slot])
-                        .toArray();
     }
 
     /** Returns a random namespace that holds keys of a database. */

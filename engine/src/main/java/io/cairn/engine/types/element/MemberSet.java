@@ -2,10 +2,8 @@ package io.cairn.engine.types.element;
 
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.HeapReservation;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
-import java.util.List;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
@@ -125,21 +123,9 @@ public final class MemberSet implements Iterable<byte[]> {
         return true;
     }
 
-    /** Returns whether the set contains the member. */
-    public boolean contains(byte[] member) {
-        return find(MemberHash.of(member), member) != FREE;
-    }
-
     /** Number of members. */
     public int size() {
         return size;
-    }
-
-    /** Returns all members in a new list. */
-    public List<byte[]> toList() {
-        List<byte[]> list = new ArrayList<>(size);
-        forEach(list::add);
-        return list;
     }
 
     @Override

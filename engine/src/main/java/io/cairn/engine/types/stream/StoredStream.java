@@ -81,11 +81,6 @@ public final class StoredStream {
         return StreamMeta.state(row).length();
     }
 
-    /** Returns the length, IDs and counts from a stream's meta row. */
-    public static StreamPart.State state(byte[] row) {
-        return StreamMeta.state(row);
-    }
-
     /** Returns whether a meta row of any type is a stream with idempotent-producer state. */
     public static boolean hasProducers(byte[] row) {
         return MetaRow.type(row) == ValueType.STREAM
@@ -138,11 +133,6 @@ public final class StoredStream {
     void producers(ProducerState state) {
         producers = state;
         changed = true;
-    }
-
-    /** Returns the version under which the stream's rows are stored, which is unique to this stream. */
-    public long version() {
-        return version;
     }
 
     /** Number of entries. */

@@ -328,11 +328,6 @@ public final class SortedSets {
         return MetaRow.inRows(row) ? ElementCursor.members(batch, row) : ElementCursor.scores(row);
     }
 
-    /** A cursor over the whole set in its order. */
-    public static ScoredCursor all(CommandBatch batch, byte[] row) {
-        return byRank(batch, row, 0, size(row) - 1, false);
-    }
-
     /**
      * Replaces the key's value with a sorted set of these members and no TTL. The list must not be empty. If it is
      * sorted, the rank index is built at the same time.

@@ -1,6 +1,5 @@
 package io.cairn.engine.types.set;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -118,9 +117,9 @@ class UnionCursorTest {
             }
             assertEquals(expected.size(), members.size());
         }
-        assertArrayEquals(
-                expected.toArray(),
-                members.toList().stream().map(Workbench::text).toArray());
-        expected.forEach(member -> assertTrue(members.contains(Latin1.bytes(member))));
+        List<String> listed = new ArrayList<>();
+        members.forEach(member -> listed.add(Workbench.text(member)));
+        assertEquals(expected, listed);
+        expected.forEach(member -> assertTrue(members.remove(Latin1.bytes(member))));
     }
 }

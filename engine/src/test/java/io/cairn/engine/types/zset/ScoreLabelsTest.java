@@ -65,7 +65,7 @@ class ScoreLabelsTest {
     private static void check(Workbench bench, NavigableSet<String> expected) {
         byte[] row = read(bench);
         List<String> ordered = List.copyOf(expected);
-        assertEquals(ordered, members(SortedSets.all(bench.batch, row)));
+        assertEquals(ordered, members(SortedSets.byRank(bench.batch, row, 0, SortedSets.size(row) - 1, false)));
         for (int rank = 0; rank < ordered.size(); rank += Math.max(1, ordered.size() / 50)) {
             assertEquals(rank, SortedSets.rank(bench.batch, row, bytes(ordered.get(rank))));
             assertEquals(

@@ -221,7 +221,7 @@ public class SortedSetsModelTest extends CollectionModelTest<SortedSetsModelTest
         List<String> ordered = model.ordered();
         int size = ordered.size();
         assertEquals(size, SortedSets.size(row));
-        assertMembers(model, ordered, SortedSets.all(bench.batch, row), false);
+        assertMembers(model, ordered, SortedSets.byRank(bench.batch, row, 0, SortedSets.size(row) - 1, false), false);
         String member = member(random);
         assertEquals(ordered.indexOf(member), SortedSets.rank(bench.batch, row, bytes(member)));
         Double score = model.scores.get(member);

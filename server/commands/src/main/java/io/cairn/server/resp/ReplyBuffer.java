@@ -25,12 +25,8 @@ public final class ReplyBuffer {
     private static final int LONG_BYTES = 20;
     private static final long[] NO_RANGES = new long[0];
 
-    /**
-     * A chunk of output: a range of a byte array.
-     *
-     * @param owned whether the buffer allocated the array, so that it may be reused once the chunk is sent
-     */
-    public record Chunk(byte[] bytes, int from, int to, boolean owned) {
+    /** A chunk of output: a range of a byte array. */
+    public record Chunk(byte[] bytes, int from, int to) {
         /** Number of bytes. */
         public int length() {
             return to - from;
@@ -79,7 +75,7 @@ public final class ReplyBuffer {
     public Queue<Chunk> chunks() {
         Queue<Chunk> all = done == null ? new ArrayDeque<>() : done;
         if (size > 0) {
-            all.add(new Chunk(bytes, 0, size, true));
+            all.add(new Chunk(bytes, 0, size));
         }
         done = null;
         return all;
@@ -101,7 +97,7 @@ public final class ReplyBuffer {
         int length = to - from;
         if (length >= SHARED_BYTES) {
             seal();
-            chunks0().add(new Chunk(source, from, to, false));
+            chunks0().add(new Chunk(source, from, to));
             before += length;
             return;
         }
@@ -168,7 +164,7 @@ public final class ReplyBuffer {
     /** Finishes the current chunk and starts a new one. */
     private void seal() {
         if (size > 0) {
-            chunks0().add(new Chunk(bytes, 0, size, false));
+            chunks0().add(new Chunk(bytes, 0, size));
             before += size;
             bytes = new byte[CHUNK_BYTES];
             size = 0;

@@ -91,11 +91,6 @@ public final class Waiters {
         return count.get() == 0;
     }
 
-    /** Number of blocked clients. */
-    public int size() {
-        return count.get();
-    }
-
     /** Blocks a client whose command found no data in {@code batch}, which holds the lock stripes of its keys. */
     Waiter add(CommandBatch batch, Session session, Command command, BlockRequest waiting) {
         Waiter waiter = register(session, command, waiting);

@@ -6,24 +6,6 @@ package io.cairn.server.net;
  * <p><i>Thread-safe.</i>
  */
 public interface Durability {
-    /** Replies never wait. */
-    Durability NONE = new Durability() {
-        @Override
-        public boolean isReached(long durablePosition) {
-            return true;
-        }
-
-        @Override
-        public boolean hasFailed() {
-            return false;
-        }
-
-        @Override
-        public void request(long durablePosition) {
-            // always reached
-        }
-    };
-
     /** Whether replies that wait for the position may be sent. */
     boolean isReached(long durablePosition);
 

@@ -54,7 +54,7 @@ final class ReplyQueue {
     private static final byte[] NOTHING = new byte[0];
 
     /** A marker at the head of the unsent output that suspends sending. */
-    private static final ReplyBuffer.Chunk HOLD = new ReplyBuffer.Chunk(NOTHING, 0, 0, false);
+    private static final ReplyBuffer.Chunk HOLD = new ReplyBuffer.Chunk(NOTHING, 0, 0);
 
     private final Owner owner;
     private final Channel channel;
@@ -154,7 +154,7 @@ final class ReplyQueue {
         // Copy small replies, or a slow client or WAL would pin a large array for each of them.
         Queue<ReplyBuffer.Chunk> small = new ArrayDeque<>(1);
         if (bytes > 0) {
-            small.add(new ReplyBuffer.Chunk(Arrays.copyOf(single, bytes), 0, bytes, false));
+            small.add(new ReplyBuffer.Chunk(Arrays.copyOf(single, bytes), 0, bytes));
         }
         arrays.recycle(single);
         return small;
@@ -244,7 +244,7 @@ final class ReplyQueue {
                 int bytes = Math.min(chunk.length(), next.writableBytes());
                 next.writeBytes(chunk.bytes(), chunk.from(), bytes);
                 if (bytes < chunk.length()) {
-                    unsent.addFirst(new ReplyBuffer.Chunk(chunk.bytes(), chunk.from() + bytes, chunk.to(), false));
+                    unsent.addFirst(new ReplyBuffer.Chunk(chunk.bytes(), chunk.from() + bytes, chunk.to()));
                 }
             }
             unsentBytes -= next.readableBytes();

@@ -44,11 +44,6 @@ final class Registration {
         return over;
     }
 
-    /** Whether {@link #isLate} has returned true. */
-    boolean isOver() {
-        return over;
-    }
-
     Compiled compiled() {
         return compiled;
     }

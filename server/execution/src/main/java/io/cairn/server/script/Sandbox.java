@@ -133,7 +133,7 @@ final class Sandbox {
             Object found = elsewhere.apply(name);
             if (found == null) {
                 throw state.error("Script attempted to access nonexistent global variable '"
-                        + StandardFunctions.text(state, name).latin() + "'");
+                        + StandardFunctions.text(name).latin() + "'");
             }
             return found;
         }));
@@ -206,7 +206,7 @@ final class Sandbox {
         String source = error.source();
         long line = error.line();
         if (!(value instanceof LuaTable table)) {
-            return new Failure("ERR " + LuaConversions.text(StandardFunctions.text(lua, value)), source, line, false);
+            return new Failure("ERR " + LuaConversions.text(StandardFunctions.text(value)), source, line, false);
         }
         if (source == null && table.get(SOURCE) instanceof LuaString known && table.get(LINE) instanceof Double at) {
             source = LuaConversions.text(known);
@@ -223,7 +223,7 @@ final class Sandbox {
         Object given = args.length == 0 ? null : args[0];
         LuaTable table = given instanceof LuaTable known
                 ? known
-                : LuaConversions.error(lua, "ERR " + LuaConversions.text(StandardFunctions.text(lua, given)));
+                : LuaConversions.error(lua, "ERR " + LuaConversions.text(StandardFunctions.text(given)));
         LuaError error = lua.handled() == null ? lua.raise(given) : lua.handled();
         if (error.source() != null) {
             table.put(SOURCE, LuaString.of(error.source()));

@@ -69,6 +69,24 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a batch cannot be committed, its writes are answered with the error, and its reads as usual. */
 final class FailedCommitIT {
+    /** Replies never wait. */
+    private static final Durability NO_WAIT = new Durability() {
+        @Override
+        public boolean isReached(long durablePosition) {
+            return true;
+        }
+
+        @Override
+        public boolean hasFailed() {
+            return false;
+        }
+
+        @Override
+        public void request(long durablePosition) {
+            // always reached
+        }
+    };
+
     private static final String ID = "0".repeat(40);
 
     @TempDir
@@ -255,7 +273,7 @@ final class FailedCommitIT {
     @Test
     void answersAllWritesOfTheBatchWithTheError() throws IOException {
         FailingStore store = new FailingStore();
-        serve(store, Durability.NONE, (port, network, waiters) -> {
+        serve(store, NO_WAIT, (port, network, waiters) -> {
             try (RawClient wire = new RawClient(port)) {
                 converse(store, wire);
             }
@@ -266,7 +284,7 @@ final class FailedCommitIT {
     @Test
     void answersAllWritesOfTheBatchWithAnErrorIfTheCommitRunsOutOfMemory() throws IOException {
         FailingStore store = new FailingStore();
-        serve(store, Durability.NONE, (port, network, waiters) -> {
+        serve(store, NO_WAIT, (port, network, waiters) -> {
             try (RawClient wire = new RawClient(port)) {
                 store.poor.set(true);
                 assertEquals("-ERR internal error\r\n", wire.call("SET", "a", "1"));
@@ -280,7 +298,7 @@ final class FailedCommitIT {
     /** There is one disk thread: if it did not outlive the error, no client that comes behind would be answered. */
     @Test
     void reportsAnInternalErrorAndKeepsServing() throws IOException {
-        serve(new FailingStore(), Durability.NONE, (port, network, waiters) -> {
+        serve(new FailingStore(), NO_WAIT, (port, network, waiters) -> {
             try (RawClient wire = new RawClient(port)) {
                 assertEquals("+OK\r\n", wire.call("SET", "a", "1"));
                 for (int i = 0; i < 3; i++) {
@@ -312,7 +330,7 @@ final class FailedCommitIT {
     @Test
     void answersBlockedClientsServedByTheBatchWithTheError() throws IOException {
         FailingStore store = new FailingStore();
-        serve(store, Durability.NONE, (port, network, waiters) -> {
+        serve(store, NO_WAIT, (port, network, waiters) -> {
             try (RawClient waiting = new RawClient(port);
                     RawClient pushing = new RawClient(port)) {
                 waiting.send(RawClient.request("BLPOP", "list", "0"));
@@ -333,7 +351,7 @@ final class FailedCommitIT {
     void writesResumeWhenTheRowStoreHasSpaceAgain() throws IOException {
         FailingStore store = new FailingStore();
         try (Wal log = Wal.open(FsDirectory.open(directory), WalOptions.defaults(), () -> 0, 0, () -> ID)) {
-            serve(store, log, Durability.NONE, (port, network, waiters) -> {
+            serve(store, log, NO_WAIT, (port, network, waiters) -> {
                 try (RawClient wire = new RawClient(port)) {
                     store.full.set(true);
                     assertEquals("-MISCONF no room\r\n", wire.call("SET", "a", "1"));
@@ -349,7 +367,7 @@ final class FailedCommitIT {
     @Test
     void onlyWritersWaitForASlowDisk() throws IOException {
         FailingStore store = new FailingStore();
-        serve(store, Durability.NONE, (port, network, waiters) -> {
+        serve(store, NO_WAIT, (port, network, waiters) -> {
             try (RawClient writer = new RawClient(port);
                     RawClient transaction = new RawClient(port);
                     RawClient pooled = new RawClient(port);
@@ -386,7 +404,7 @@ final class FailedCommitIT {
     void disconnectsClientsWhoseWritesReachedTheWal(String command) throws IOException {
         FailingStore store = new FailingStore();
         try (Wal log = Wal.open(FsDirectory.open(directory), WalOptions.defaults(), () -> 0, 0, () -> ID)) {
-            serve(store, log, Durability.NONE, (port, network, waiters) -> {
+            serve(store, log, NO_WAIT, (port, network, waiters) -> {
                 try (RawClient writer = new RawClient(port);
                         RawClient other = new RawClient(port)) {
                     assertEquals("+OK\r\n", writer.call(command, "a", "1"));

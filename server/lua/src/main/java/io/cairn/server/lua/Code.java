@@ -81,8 +81,4 @@ final class Code {
     static int c(long word) {
         return (int) (word >>> 44);
     }
-
-    static int target(long word) {
-        return (int) (word >>> 32);
-    }
 }

@@ -64,7 +64,6 @@ final class Lexer {
     private long reportAtBytes = FIRST_REPORT_BYTES;
 
     int token; // the current token
-    int tokenLine;
     int lastLine = 1; // line of the previous token
     LuaString string = LuaString.EMPTY;
     double number;

@@ -318,24 +318,6 @@ public final class LuaTable {
         }
     }
 
-    /** Overwrites a field if it exists and is not nil. Returns whether it did. */
-    boolean replace(LuaString key, @Nullable Object value) {
-        @Nullable Object[] all = keys;
-        int slot = key.hashCode() & all.length - 1;
-        do {
-            Object known = all[slot];
-            if (known == key || known instanceof LuaString string && string.isSame(key)) {
-                if (values[slot] == null) {
-                    return false;
-                }
-                values[slot] = value;
-                return true;
-            }
-            slot = links[slot];
-        } while (slot >= 0);
-        return false;
-    }
-
     /** Inserts a new key at its main position. A colliding key is moved if that is not its own main position. */
     private void add(Object key, Object value) {
         int position = position(key);

@@ -158,7 +158,7 @@ final class Parser {
         if (known.size() >= MAX_UPVALUES) {
             throw limit(in.body, MAX_UPVALUES, "upvalues");
         }
-        known.add(new Tree.Outer(name, local, number));
+        known.add(new Tree.Outer(local, number));
         return known.size() - 1;
     }
 

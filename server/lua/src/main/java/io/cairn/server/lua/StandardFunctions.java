@@ -146,11 +146,11 @@ public final class StandardFunctions {
     private static @Nullable Object toText(Lua lua, @Nullable Object[] args) {
         Object value = Arguments.any(lua, args, 1);
         Object handler = lua.metamethod(value, Names.TO_STRING);
-        return handler == null ? text(lua, value) : lua.first(lua.call(handler, value));
+        return handler == null ? text(value) : lua.first(lua.call(handler, value));
     }
 
     /** Converts a value to a string, ignoring {@code __tostring}. */
-    public static LuaString text(Lua lua, @Nullable Object value) {
+    public static LuaString text(@Nullable Object value) {
         LuaString string = Conversions.string(value);
         if (string != null) {
             return string;

@@ -40,7 +40,7 @@ final class Tree {
     }
 
     /** An upvalue: either a local variable of the enclosing function or, by index, one of that function's upvalues. */
-    record Outer(LuaString name, @Nullable Variable local, int number) {}
+    record Outer(@Nullable Variable local, int number) {}
 
     // ---- expressions
 

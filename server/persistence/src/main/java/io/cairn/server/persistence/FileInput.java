@@ -23,11 +23,6 @@ final class FileInput implements CommandInput {
         position = from;
     }
 
-    /** Returns the file size. */
-    long bytes() {
-        return bytes;
-    }
-
     @Override
     public long position() {
         return position;

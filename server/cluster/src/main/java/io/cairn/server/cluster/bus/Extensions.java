@@ -11,11 +11,10 @@ import org.jspecify.annotations.Nullable;
  * @param hostname the sender's announced hostname, empty for none
  * @param shard the sender's shard ID, shared by a primary and its replicas; null before Redis 7.2
  * @param forgotten the nodes that the sender has been told to forget
- * @param areSent whether the message has any extension
  */
-public record Extensions(String hostname, @Nullable String shard, List<Forgotten> forgotten, boolean areSent) {
+public record Extensions(String hostname, @Nullable String shard, List<Forgotten> forgotten) {
     /** No extensions. */
-    public static final Extensions NONE = new Extensions("", null, List.of(), false);
+    public static final Extensions NONE = new Extensions("", null, List.of());
 
     /**
      * A forgotten node, and how long it must not be added again.
@@ -23,9 +22,4 @@ public record Extensions(String hostname, @Nullable String shard, List<Forgotten
      * <p><i>Immutable.</i>
      */
     public record Forgotten(String id, long seconds) {}
-
-    /** Creates the extensions of an outgoing message, deriving {@code areSent} from the arguments. */
-    public static Extensions of(String hostname, @Nullable String shard, List<Forgotten> forgotten) {
-        return new Extensions(hostname, shard, forgotten, !hostname.isEmpty() || shard != null || !forgotten.isEmpty());
-    }
 }

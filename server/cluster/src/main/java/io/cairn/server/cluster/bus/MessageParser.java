@@ -220,7 +220,7 @@ final class MessageParser {
             }
         }
         requireBytes(in, 0);
-        return new Extensions(hostname, shard, forgotten, count > 0);
+        return new Extensions(hostname, shard, forgotten);
     }
 
     private static Publish publish(BusMessage.Type type, Header header, ByteBuffer in) throws BadMessageException {

@@ -292,13 +292,13 @@ final class Messenger {
     private Extensions extensions(@Nullable KnownNode to) {
         String hostname = ports.settings().hostname();
         if (to == null || !to.knowsExtensions) {
-            return Extensions.of(hostname, null, List.of());
+            return new Extensions(hostname, null, List.of());
         }
         long now = ports.nowMillis();
         List<Extensions.Forgotten> forgotten = nodes.banned(now).entrySet().stream()
                 .limit(MAX_FORGOTTEN)
                 .map(entry -> new Extensions.Forgotten(entry.getKey(), (entry.getValue() - now + 999) / 1000))
                 .toList();
-        return Extensions.of(hostname, nodes.myself().shard(), forgotten);
+        return new Extensions(hostname, nodes.myself().shard(), forgotten);
     }
 }

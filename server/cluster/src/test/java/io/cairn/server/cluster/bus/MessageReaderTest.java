@@ -121,7 +121,7 @@ class MessageReaderTest {
                         type,
                         header,
                         gossip,
-                        Extensions.of(
+                        new Extensions(
                                 random.nextBoolean() ? "" : "h".repeat(random.nextInt(200)) + ".example",
                                 random.nextBoolean() ? null : SECOND,
                                 random.nextBoolean() ? List.of() : List.of(new Forgotten(SECOND, 60))));
@@ -295,7 +295,7 @@ class MessageReaderTest {
         Gossip third = new Gossip(SECOND, 0, 1, announced, 7000, 0, 17000, Set.of(NodeFlag.PRIMARY));
         Found found = new Found();
         found.reader.receive(MessageWriter.write(
-                new Heartbeat(BusMessage.Type.PING, sender, List.of(third), Extensions.of("", null, List.of()))));
+                new Heartbeat(BusMessage.Type.PING, sender, List.of(third), new Extensions("", null, List.of()))));
         assertEquals(List.of(), found.dropped);
         Heartbeat heartbeat = (Heartbeat) found.messages.get(0);
         assertEquals(taken, heartbeat.header().ip());
