@@ -2,9 +2,7 @@ package io.cairn.bench;
 
 import io.cairn.bench.cluster.ClusterCommand;
 import io.cairn.bench.compare.CompareCommand;
-import io.cairn.bench.large.LargeCommand;
-import io.cairn.bench.largedata.LargeDataCommand;
-import io.cairn.bench.mixed.MixedCommand;
+import io.cairn.bench.compare.LargeCommand;
 import io.cairn.bench.pages.PagesCommand;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.recovery.BackupCommand;
@@ -17,8 +15,11 @@ import io.cairn.bench.scale.EvictionCommand;
 import io.cairn.bench.scale.ScaleCommand;
 import io.cairn.bench.scale.SlowDiskCommand;
 import io.cairn.bench.soak.SoakCommand;
+import java.util.HashMap;
+import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * The command line entry point of the benchmarks.
@@ -31,12 +32,9 @@ import picocli.CommandLine.Command;
         description = "Benchmarks Cairn and compares it with other Redis-protocol servers.",
         subcommands = {
             CompareCommand.class,
-            LargeCommand.class,
-            LargeDataCommand.class,
             ScaleCommand.class,
             SlowDiskCommand.class,
             EvictionCommand.class,
-            MixedCommand.class,
             SoakCommand.class,
             RestartCommand.class,
             FirstSecondsCommand.class,
@@ -45,7 +43,8 @@ import picocli.CommandLine.Command;
             SynchronousCommand.class,
             BackupCommand.class,
             ClusterCommand.class,
-            PagesCommand.class
+            PagesCommand.class,
+            LargeCommand.class
         })
 public final class Main {
     private Main() {}
@@ -58,11 +57,39 @@ public final class Main {
     /** Returns the parser for all subcommands. */
     public static CommandLine commandLine() {
         CommandLine line = new CommandLine(new Main());
+        CommandLine largeData = alias(
+                new CompareCommand(),
+                "--modes=disk --memory=1024 --keys=4000000 --size=1000 --workloads=none --mixes=read,write"
+                        + " --distributions=uniform,zipfian --pipeline=1 --seconds=20 --rounds=1 --warmup=0");
+        largeData
+                .getCommandSpec()
+                .addOption(OptionSpec.builder("--without-references")
+                        .description("Has no effect, because only the servers are measured.")
+                        .build());
+        line.addSubcommand("large-data", largeData);
+        line.addSubcommand(
+                "mixed",
+                alias(new SoakCommand(), "--minutes=5 --heap=512m --memory=0 --ratio=0.2 --out=bench-report.html"));
         // Everything after "jmh" is for JMH.
         line.addSubcommand(new CommandLine(new JmhCommand()).setUnmatchedOptionsArePositionalParams(true));
         line.registerConverter(SlowDisk.class, SlowDisk::parse);
         line.setCaseInsensitiveEnumValuesAllowed(true);
         line.setUsageHelpAutoWidth(true);
         return line;
+    }
+
+    /** Returns a command with other defaults, which the options on the command line override. */
+    private static CommandLine alias(Object command, String defaults) {
+        Map<String, String> values = new HashMap<>();
+        for (String option : defaults.split(" ", -1)) {
+            String[] parts = option.split("=", 2);
+            values.put(parts[0], parts[1]);
+        }
+        CommandLine alias = new CommandLine(command);
+        alias.getCommandSpec()
+                .usageMessage()
+                .description("An alias of " + alias.getCommandName() + " with the defaults " + defaults);
+        return alias.setDefaultValueProvider(
+                argument -> argument instanceof OptionSpec option ? values.get(option.longestName()) : null);
     }
 }

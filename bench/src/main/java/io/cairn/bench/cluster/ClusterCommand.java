@@ -1,7 +1,6 @@
 package io.cairn.bench.cluster;
 
 import io.cairn.bench.load.RedisBenchmark;
-import io.cairn.bench.process.Contender;
 import io.cairn.bench.process.Program;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
@@ -157,7 +156,7 @@ public final class ClusterCommand implements Callable<Integer> {
                 double[][] micros = new double[2][5];
                 for (int round = 0; round < rates[0].length; round++) {
                     for (int i = 0; i < 2; i++) {
-                        Contender server = Contender.of(servers.get(i));
+                        ServerProcess server = servers.get(i);
                         long before = server.cpuNanos();
                         rates[i][round] = benchmark
                                 .run(
@@ -251,7 +250,13 @@ public final class ClusterCommand implements Callable<Integer> {
     }
 
     private ResultTable move(Scratch scratch) throws IOException, InterruptedException {
-        LargeMove.Outcome outcome = LargeMove.run(scratch, megabytes, progress);
+        MigrationPair.KeyOutcome outcome;
+        try (MigrationPair pair = new MigrationPair("cairn-move", "", scratch)) {
+            progress.status("filling a hash of " + megabytes + " MB");
+            pair.fill(0, megabytes);
+            progress.status("migrating the hash");
+            outcome = pair.moveHash(0);
+        }
         return new ResultTable(
                         "MIGRATE of a large hash", "MB", "seconds", "max latency, source", "target", "before migration")
                 .row(

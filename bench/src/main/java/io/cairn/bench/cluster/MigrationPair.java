@@ -1,6 +1,5 @@
 package io.cairn.bench.cluster;
 
-import io.cairn.bench.process.Contender;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.engine.keyspace.KeySlot;
@@ -15,10 +14,11 @@ import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.Protocol;
 import redis.clients.jedis.exceptions.JedisClusterException;
 import redis.clients.jedis.exceptions.JedisMovedDataException;
+import redis.clients.jedis.params.MigrateParams;
 
 /**
- * Two nodes of the same type that migrate slots back and forth with CLUSTER MIGRATESLOTS, while one client writes to
- * those slots and others write to slots that stay.
+ * Two nodes of the same type that migrate slots with CLUSTER MIGRATESLOTS, or a large hash with MIGRATE, while clients
+ * write to them.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -29,6 +29,9 @@ final class MigrationPair implements AutoCloseable {
     private static final int VALUE_BYTES = 100;
     private static final int KEYS_PER_PIPELINE = 1_000;
     private static final int HALF = 8_192;
+    private static final int FIELD_BYTES = 1_000;
+    private static final int FIELDS_PER_CALL = 100;
+    private static final long REST_MILLIS = 10_000;
 
     /**
      * The result of a migration.
@@ -39,6 +42,13 @@ final class MigrationPair implements AutoCloseable {
      * @param otherMillis the maximum latency of the clients on other slots, one per node
      */
     record Outcome(double seconds, double cpuSeconds, double movedMillis, double otherMillis) {}
+
+    /**
+     * The result of a MIGRATE, with the maximum latencies on each node.
+     *
+     * @param restMillis the maximum latency on either node before the migration
+     */
+    record KeyOutcome(double seconds, double sourceMillis, double targetMillis, double restMillis) {}
 
     private final ServerProcess[] nodes = new ServerProcess[2];
     private final String[] ids = new String[2];
@@ -85,9 +95,38 @@ final class MigrationPair implements AutoCloseable {
         }
     }
 
-    /** Writes a hash to a slot. */
+    /** Writes a hash of about the given size to a slot. Its values have 1 KB and are incompressible. */
     void fill(int slot, int megabytes) {
-        LargeMove.fill(nodes[0], tags[slot] + "hash", megabytes);
+        Random random = new Random(1);
+        try (Jedis jedis = nodes[0].client()) {
+            for (int i = 0; i < megabytes * 10; i++) {
+                byte[][] words = new byte[1 + 2 * FIELDS_PER_CALL][];
+                words[0] = (tags[slot] + "hash").getBytes(StandardCharsets.US_ASCII);
+                for (int j = 1; j < words.length; j += 2) {
+                    words[j] = ("field:" + i + ":" + j).getBytes(StandardCharsets.US_ASCII);
+                    words[j + 1] = new byte[FIELD_BYTES];
+                    random.nextBytes(words[j + 1]);
+                }
+                jedis.sendCommand(Protocol.Command.HSET, words);
+            }
+        }
+    }
+
+    /** Migrates the hash of a slot to the second node, while a client on each node writes to another slot. */
+    KeyOutcome moveHash(int slot) throws InterruptedException {
+        Client here = new Client(tags[HALF - 1], 0);
+        Client there = new Client("a", 1);
+        List.of(here, there).forEach(Thread::start);
+        Thread.sleep(REST_MILLIS);
+        double restMillis = Math.max(here.forget(), there.forget());
+        LocalCluster.cluster(nodes[1], "SETSLOT", Integer.toString(slot), "IMPORTING", ids[0]);
+        LocalCluster.cluster(nodes[0], "SETSLOT", Integer.toString(slot), "MIGRATING", ids[1]);
+        long started = System.nanoTime();
+        try (Jedis jedis = nodes[0].client()) {
+            jedis.getConnection().setTimeoutInfinite();
+            jedis.migrate("127.0.0.1", nodes[1].port(), 60_000, MigrateParams.migrateParams(), tags[slot] + "hash");
+        }
+        return new KeyOutcome((System.nanoTime() - started) / 1e9, here.end(), there.end(), restMillis);
     }
 
     /** Migrates slots in either direction, once the target has deleted their keys from the previous migration. */
@@ -121,7 +160,7 @@ final class MigrationPair implements AutoCloseable {
     }
 
     private long cpuNanos() {
-        return Contender.of(nodes[0]).cpuNanos() + Contender.of(nodes[1]).cpuNanos();
+        return nodes[0].cpuNanos() + nodes[1].cpuNanos();
     }
 
     private static boolean areEmpty(ServerProcess node, int first, int last) {
@@ -190,8 +229,11 @@ final class MigrationPair implements AutoCloseable {
             }
         }
 
-        void forget() {
+        /** Returns the maximum latency so far, and resets it. */
+        double forget() {
+            double millis = longestMillis;
             longestMillis = 0;
+            return millis;
         }
 
         double end() throws InterruptedException {

@@ -48,7 +48,13 @@ enum ElementTest {
     /** Counts the members from a random score upward. */
     ZCOUNT("ZCOUNT", "zset", ElementTest.RANDOM, "+inf"),
     /** Appends to a stream, which grows from the given size. */
-    XADD("XADD", "stream", "*", "field", ElementTest.VALUE);
+    XADD("XADD", "stream", "*", "field", ElementTest.VALUE),
+    /** Reads the length of a stream. */
+    XLEN("XLEN", "stream"),
+    /** Reads the last ten entries of a stream. */
+    XREVRANGE("XREVRANGE", "stream", "+", "-", "COUNT", "10"),
+    /** Deletes a set, with one request per round. */
+    DEL("DEL", "set");
 
     private static final String RANDOM = "__rand_int__";
     private static final String VALUE = "__value__";
@@ -103,7 +109,7 @@ enum ElementTest {
     /** Returns whether the requests leave the size unchanged, so that one load serves several rounds. */
     boolean keepsSize() {
         return switch (this) {
-            case LPUSH, LPOP, RPOP, SADD, SPOP, ZPOPMIN, XADD -> false;
+            case LPUSH, LPOP, RPOP, SADD, SPOP, ZPOPMIN, XADD, DEL -> false;
             default -> true;
         };
     }
@@ -120,11 +126,11 @@ enum ElementTest {
             case MSET -> loader.strings("key:", count);
             case LPUSH, LPOP, RPOP, LRANGE_100 -> loader.list("list", count);
             case SADD -> loader.set("set", count, 2);
-            case SPOP -> loader.set("set", count, 1);
+            case SPOP, DEL -> loader.set("set", count, 1);
             case HSET -> loader.hash("hash", count);
             case HGETALL -> loader.hashes("hash:", count, FIELDS);
             case ZADD, ZPOPMIN, ZRANGE, ZSCORE, ZRANK, ZCOUNT -> loader.scores("zset", count);
-            case XADD -> loader.stream("stream", count);
+            case XADD, XLEN, XREVRANGE -> loader.stream("stream", count);
         }
     }
 }

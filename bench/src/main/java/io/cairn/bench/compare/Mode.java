@@ -27,18 +27,22 @@ enum Mode {
         return valueOf(text.toUpperCase(Locale.ROOT).replace('-', '_'));
     }
 
-    ServerProcess server(Path root, Path directory) throws IOException {
+    boolean isCairn() {
+        return this != REDIS && this != REDIS_MEMORY;
+    }
+
+    ServerProcess server(String name, Path root, Path directory) throws IOException {
         int port = ServerProcess.freePort();
         return switch (this) {
-            case DISK -> ServerProcess.cairn(text(), root, directory, port, "--appendfsync", "everysec");
+            case DISK -> ServerProcess.cairn(name, root, directory, port, "--appendfsync", "everysec");
             case MEMORY_WAL ->
                 ServerProcess.cairn(
-                        text(), root, directory, port, "--engine", "memory", "--appendfsync", "everysec", "--save", "");
+                        name, root, directory, port, "--engine", "memory", "--appendfsync", "everysec", "--save", "");
             case MEMORY ->
-                ServerProcess.cairn(text(), root, directory, port, "--engine", "memory", "--wal", "no", "--save", "");
+                ServerProcess.cairn(name, root, directory, port, "--engine", "memory", "--wal", "no", "--save", "");
             case REDIS ->
                 ServerProcess.redis(
-                        text(),
+                        name,
                         directory,
                         port,
                         "--appendonly",
@@ -49,7 +53,7 @@ enum Mode {
                         "0",
                         "--save",
                         "");
-            case REDIS_MEMORY -> ServerProcess.redis(text(), directory, port, "--appendonly", "no", "--save", "");
+            case REDIS_MEMORY -> ServerProcess.redis(name, directory, port, "--appendonly", "no", "--save", "");
         };
     }
 }

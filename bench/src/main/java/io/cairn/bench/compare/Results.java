@@ -1,141 +1,117 @@
 package io.cairn.bench.compare;
 
-import io.cairn.bench.load.RedisBenchmark.Outcome;
-import io.cairn.bench.report.Chart;
-import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.ToDoubleFunction;
-import org.jspecify.annotations.Nullable;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.HdrHistogram.Histogram;
 
 /**
- * Collects the measurements of a comparison and turns them into tables and charts.
+ * The measured rounds of one workload on all servers.
  *
- * <p><i>Confined to the calling thread.</i>
+ * <p><i>Confined to the main thread.</i>
  */
 final class Results {
-    /** One run of the client in one round. */
-    record Measurement(int round, Workload workload, String server, Outcome outcome, double cpuMicrosPerRequest) {}
+    private final Workload workload;
+    private final Map<String, List<Sample>> samples = new LinkedHashMap<>();
 
-    private final List<Measurement> measurements = new ArrayList<>();
-
-    void add(Measurement measurement) {
-        measurements.add(measurement);
+    /** Creates empty results. The table lists the servers in the given order. */
+    Results(Workload workload, List<String> servers) {
+        this.workload = workload;
+        servers.forEach(server -> samples.put(server, new ArrayList<>()));
     }
 
-    /** Returns the per-round throughput ratios of a server to the reference, for the rounds so far. */
-    @Nullable
-    Spread ratio(Workload workload, String server, String reference) {
-        List<Double> ratios = new ArrayList<>();
-        for (Measurement ours : of(workload, server)) {
-            for (Measurement theirs : of(workload, reference)) {
-                if (ours.round() == theirs.round()) {
-                    ratios.add(ours.outcome().requestsPerSecond()
-                            / theirs.outcome().requestsPerSecond());
-                }
+    Workload workload() {
+        return workload;
+    }
+
+    void add(String server, Sample sample) {
+        Objects.requireNonNull(samples.get(server)).add(sample);
+    }
+
+    private List<Sample> rounds(String server) {
+        return samples.getOrDefault(server, List.of());
+    }
+
+    /**
+     * Returns a figure with its range over the rounds, or NaN. A percentile is that of the requests of all rounds
+     * together if they were recorded, because the median of the rounds would hide a pause that occurs in few of them.
+     */
+    Spread spread(String server, Figure figure) {
+        Histogram micros = new Histogram(3);
+        rounds(server).stream().map(Sample::micros).filter(Objects::nonNull).forEach(micros::add);
+        if (figure.percentile > 0 && micros.getTotalCount() > 0) {
+            return Spread.of(micros.getValueAtPercentile(figure.percentile) / 1e3);
+        }
+        Spread rounds = spread(rounds(server).stream().map(sample -> sample.get(figure)));
+        return new Spread(figure.summary(rounds), rounds.min(), rounds.max());
+    }
+
+    /** Returns the ratios of the throughput of two servers within each round, or NaN. */
+    Spread ratio(String server, String reference) {
+        List<Sample> ours = rounds(server);
+        List<Sample> theirs = rounds(reference);
+        return spread(IntStream.range(0, Math.min(ours.size(), theirs.size()))
+                .mapToObj(i -> ours.get(i).get(Figure.RATE) / theirs.get(i).get(Figure.RATE)));
+    }
+
+    private static Spread spread(Stream<Double> values) {
+        List<Double> known = values.filter(Double::isFinite).toList();
+        return known.isEmpty() ? Spread.of(Double.NaN) : Spread.of(known);
+    }
+
+    /** Returns a row for each server, and a column for each figure that was measured. */
+    ResultTable table(String reference) {
+        List<Figure> figures =
+                Stream.of(Figure.values()).filter(this::isMeasured).toList();
+        boolean hasRange = isMeasured(Figure.RATE) && samples.values().stream().anyMatch(rounds -> rounds.size() > 1);
+        boolean hasRatio = isMeasured(Figure.RATE) && samples.containsKey(reference);
+        List<String> header = new ArrayList<>(List.of("server"));
+        if (hasRatio) {
+            addCells(header, hasRange, "vs " + reference, "min", "max");
+        }
+        figures.forEach(figure -> addCells(header, hasRange && figure == Figure.RATE, figure.title, "min", "max"));
+        ResultTable table = new ResultTable(workload.name(), header.toArray(String[]::new));
+        for (String server : samples.keySet()) {
+            List<String> row = new ArrayList<>(List.of(server));
+            if (hasRatio) {
+                Spread ratio = ratio(server, reference);
+                addCells(row, hasRange, times(ratio.median()), times(ratio.min()), times(ratio.max()));
             }
-        }
-        return ratios.isEmpty() ? null : Spread.of(ratios);
-    }
-
-    void report(Report report, List<Workload> workloads, List<String> servers, String reference) {
-        Chart rates = new Chart(
-                "Throughput (median, lowest and highest round)",
-                "requests per second",
-                workloads.stream().map(Workload::toString).toList());
-        Chart ratios = new Chart("Throughput relative to " + reference, "times", rates(workloads));
-        Chart tails = new Chart("Latency, 99th percentile", "milliseconds", rates(workloads));
-        for (String server : servers) {
-            rates.series(server, spreads(workloads, server, m -> m.outcome().requestsPerSecond()));
-            tails.series(server, spreads(workloads, server, m -> m.outcome().p99Millis()));
-            if (servers.contains(reference) && !server.equals(reference)) {
-                ratios.series(
-                        server,
-                        workloads.stream()
-                                .map(workload -> ratioOrNothing(workload, server, reference))
-                                .toList());
+            for (Figure figure : figures) {
+                Spread value = spread(server, figure);
+                addCells(
+                        row,
+                        hasRange && figure == Figure.RATE,
+                        figure.format(value.median()),
+                        figure.format(value.min()),
+                        figure.format(value.max()));
             }
-        }
-        report.chart(rates);
-        if (servers.contains(reference) && servers.size() > 1) {
-            report.chart(ratios);
-        }
-        report.chart(tails);
-        for (Workload workload : workloads) {
-            report.table(table(workload, servers, reference));
-        }
-    }
-
-    private ResultTable table(Workload workload, List<String> servers, String reference) {
-        ResultTable table = new ResultTable(
-                workload.toString(),
-                "server",
-                "requests/s",
-                "min",
-                "max",
-                "vs " + reference,
-                "min",
-                "max",
-                "p50 ms",
-                "p99 ms",
-                "server CPU us/request");
-        for (String server : servers) {
-            Spread rate = spread(workload, server, m -> m.outcome().requestsPerSecond());
-            Spread ratio = ratioOrNothing(workload, server, reference);
-            table.row(
-                    server,
-                    text("%,.0f", rate.median()),
-                    text("%,.0f", rate.min()),
-                    text("%,.0f", rate.max()),
-                    text("%.2f", ratio.median()),
-                    text("%.2f", ratio.min()),
-                    text("%.2f", ratio.max()),
-                    text(
-                            "%.2f",
-                            spread(workload, server, m -> m.outcome().p50Millis())
-                                    .median()),
-                    text(
-                            "%.2f",
-                            spread(workload, server, m -> m.outcome().p99Millis())
-                                    .median()),
-                    text(
-                            "%.2f",
-                            spread(workload, server, Measurement::cpuMicrosPerRequest)
-                                    .median()));
+            table.row(row);
         }
         return table;
     }
 
-    private Spread ratioOrNothing(Workload workload, String server, String reference) {
-        Spread ratio = ratio(workload, server, reference);
-        return ratio == null ? new Spread(Double.NaN, Double.NaN, Double.NaN) : ratio;
+    private boolean isMeasured(Figure figure) {
+        return samples.keySet().stream()
+                .anyMatch(server -> !Double.isNaN(spread(server, figure).median()));
     }
 
-    private static List<String> rates(List<Workload> workloads) {
-        return workloads.stream().map(Workload::toString).toList();
+    private static void addCells(List<String> row, boolean withRange, String value, String min, String max) {
+        row.add(value);
+        if (withRange) {
+            Collections.addAll(row, min, max);
+        }
     }
 
-    private List<Spread> spreads(List<Workload> workloads, String server, ToDoubleFunction<Measurement> value) {
-        return workloads.stream()
-                .map(workload -> spread(workload, server, value))
-                .toList();
-    }
-
-    private Spread spread(Workload workload, String server, ToDoubleFunction<Measurement> value) {
-        return Spread.of(of(workload, server).stream().map(value::applyAsDouble).toList());
-    }
-
-    private List<Measurement> of(Workload workload, String server) {
-        return measurements.stream()
-                .filter(measurement -> measurement.workload().equals(workload)
-                        && measurement.server().equals(server))
-                .toList();
-    }
-
-    private static String text(String format, double value) {
-        return Double.isNaN(value) ? "-" : String.format(Locale.ROOT, format, value);
+    private static String times(double ratio) {
+        return Double.isNaN(ratio) ? "-" : String.format(Locale.ROOT, "%.2f", ratio);
     }
 }

@@ -1,16 +1,20 @@
 package io.cairn.bench.compare;
 
-import java.util.Locale;
+import io.cairn.bench.process.Contender;
+import java.io.IOException;
 
 /**
- * A test with a pipeline depth and a collection size. Size 0 selects the built-in {@code redis-benchmark} test.
+ * Requests that every server of a comparison gets in each round.
  *
- * <p><i>Immutable.</i>
+ * <p><i>Confined to the main thread.</i>
  */
-record Workload(String test, int pipeline, long elements) {
-    @Override
-    public String toString() {
-        String name = test.toUpperCase(Locale.ROOT) + " P=" + pipeline;
-        return elements == 0 ? name : String.format(Locale.ROOT, "%s %,d", name, elements);
-    }
+interface Workload {
+    /** Returns the title of the workload in the report. */
+    String name();
+
+    /** Loads the data that a round needs. This is not measured. */
+    default void prepare(Contender server) {}
+
+    /** Sends the requests of one round, and returns what the client has measured. */
+    Sample run(Contender server) throws IOException, InterruptedException;
 }

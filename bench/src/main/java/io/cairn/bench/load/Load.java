@@ -9,7 +9,6 @@ import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
@@ -24,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>This class has its own client, because one thread must drive many non-blocking connections and only count the
  * replies. Otherwise the load generator would compete with the server for CPU time.
  *
- * <p><i>Confined to the calling thread.</i>
+ * <p><i>Confined to the calling thread</i>, except for {@link #stop}.
  */
 public final class Load {
     private static final long MAX_MICROS = 600_000_000;
@@ -43,6 +42,7 @@ public final class Load {
     private long sent;
     private long done;
     private long limit = Long.MAX_VALUE;
+    private volatile boolean isStopped;
 
     /**
      * @param perSecond the request rate, or 0 for maximum throughput
@@ -90,7 +90,7 @@ public final class Load {
      *
      * @throws IOException if the server closes a connection or returns an error
      */
-    public Outcome run(String host, int port, int count, int seconds) throws IOException {
+    public Outcome run(String host, int port, int count, double seconds) throws IOException {
         try (Selector selector = Selector.open()) {
             for (int i = 0; i < count; i++) {
                 Connection connection = new Connection(host, port, selector);
@@ -98,9 +98,9 @@ public final class Load {
                 idle.add(connection);
             }
             startNanos = System.nanoTime();
-            long endNanos = startNanos + TimeUnit.SECONDS.toNanos(seconds);
+            long endNanos = startNanos + (long) (seconds * 1e9);
             long now = startNanos;
-            while (now < endNanos && done < limit) {
+            while (now < endNanos && done < limit && !isStopped) {
                 sendWhatIsDue(now);
                 wait(selector, now);
                 now = System.nanoTime();
@@ -118,6 +118,11 @@ public final class Load {
                 connection.channel.close();
             }
         }
+    }
+
+    /** Ends the run early. */
+    void stop() {
+        isStopped = true;
     }
 
     private void sendWhatIsDue(long now) throws IOException {

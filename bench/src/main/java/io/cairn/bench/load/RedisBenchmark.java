@@ -18,12 +18,12 @@ import java.util.regex.Pattern;
  */
 public record RedisBenchmark(int requests, int clients, int keys, int valueBytes) {
     private static final Pattern RATE = Pattern.compile("overall: ([0-9.]+)\\)");
-    private static final Pattern THROUGHPUT = Pattern.compile("throughput summary: ([0-9.]+) requests per second");
+    private static final Pattern THROUGHPUT = Pattern.compile("throughput summary: ([0-9.]+|inf) requests per second");
     /** The latency summary line: avg, min, p50, p95, p99 and max in milliseconds. */
     private static final Pattern LATENCY =
             Pattern.compile("\\s+([0-9.]+)\\s+([0-9.]+)\\s+([0-9.]+)\\s+([0-9.]+)\\s+([0-9.]+)\\s+([0-9.]+)\\s*");
 
-    /** The result of one run. */
+    /** The result of one run. The throughput of a run that took less than a millisecond is infinite. */
     public record Outcome(double requestsPerSecond, double p50Millis, double p99Millis, double maxMillis) {}
 
     /** Returns the program's version, or fails with installation advice if it is missing. */
@@ -121,7 +121,7 @@ public record RedisBenchmark(int requests, int clients, int keys, int valueBytes
             }
             matcher = THROUGHPUT.matcher(line);
             if (matcher.find()) {
-                throughput = Double.parseDouble(matcher.group(1));
+                throughput = Double.parseDouble(matcher.group(1).replace("inf", "Infinity"));
             } else if (line.contains("latency summary")) {
                 latency = true;
             } else if (latency && (matcher = LATENCY.matcher(line)).matches()) {

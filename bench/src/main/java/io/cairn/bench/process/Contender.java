@@ -1,6 +1,5 @@
 package io.cairn.bench.process;
 
-import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.DefaultJedisClientConfig;
@@ -54,15 +53,15 @@ public record Contender(
         }
     }
 
-    /** Returns the server's CPU time since it started, in nanoseconds, or 0 if it is not a child process. */
-    public long cpuNanos() {
-        ServerProcess child = process;
-        if (child == null) {
-            return 0;
+    /** Returns an INFO field, or null if it is absent. */
+    public @Nullable String info(String section, String field) {
+        try (Jedis jedis = client()) {
+            for (String line : jedis.info(section).split("\r\n", -1)) {
+                if (line.startsWith(field + ":")) {
+                    return line.substring(field.length() + 1);
+                }
+            }
+            return null;
         }
-        return ProcessHandle.of(child.pid())
-                .flatMap(context -> context.info().totalCpuDuration())
-                .map(Duration::toNanos)
-                .orElse(0L);
     }
 }

@@ -12,8 +12,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import redis.clients.jedis.DefaultJedisClientConfig;
-import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisException;
 
@@ -27,7 +25,6 @@ import redis.clients.jedis.exceptions.JedisException;
  */
 public final class ServerProcess implements AutoCloseable {
     private static final long READY_TIMEOUT_MILLIS = 600_000;
-    private static final int CLIENT_TIMEOUT_MILLIS = 60_000;
     private static final long STOP_TIMEOUT_SECONDS = 60;
 
     private final String name;
@@ -160,24 +157,17 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Opens a new connection. */
     public Jedis client() {
-        return new Jedis(
-                new HostAndPort("127.0.0.1", port),
-                DefaultJedisClientConfig.builder()
-                        .timeoutMillis(CLIENT_TIMEOUT_MILLIS)
-                        .autoNegotiateProtocol(false)
-                        .build());
+        return Contender.of(this).client();
     }
 
     /** Returns an INFO field, or null if it is absent. */
     public @Nullable String info(String section, String field) {
-        try (Jedis jedis = client()) {
-            for (String line : jedis.info(section).split("\r\n", -1)) {
-                if (line.startsWith(field + ":")) {
-                    return line.substring(field.length() + 1);
-                }
-            }
-            return null;
-        }
+        return Contender.of(this).info(section, field);
+    }
+
+    /** Returns the CPU time since the server started, in nanoseconds. */
+    public long cpuNanos() {
+        return Usage.cpuNanos(pid());
     }
 
     /** Returns the display name. */

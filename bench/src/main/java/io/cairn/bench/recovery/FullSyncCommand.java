@@ -3,12 +3,16 @@ package io.cairn.bench.recovery;
 import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
 import static io.cairn.bench.recovery.ReplicationPair.text;
 
+import io.cairn.bench.load.BackgroundLoad;
+import io.cairn.bench.load.Distribution;
 import io.cairn.bench.load.KeyLoader;
-import io.cairn.bench.load.RedisBenchmark;
-import io.cairn.bench.process.Contender;
+import io.cairn.bench.load.Load;
+import io.cairn.bench.load.Mix;
+import io.cairn.bench.load.Requests;
 import io.cairn.bench.process.MemoryLimit;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.Usage;
 import io.cairn.bench.recovery.Kind.Pair;
 import io.cairn.bench.report.Chart;
 import io.cairn.bench.report.ProgressOutput;
@@ -16,8 +20,6 @@ import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -27,10 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.ToDoubleFunction;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -105,11 +104,8 @@ public final class FullSyncCommand implements Callable<Integer> {
     @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    /** The number of requests per p99 sample, which takes a fraction of a second. */
-    private static final int WINDOW = 8_000;
-
     private static final int PACED_WRITERS = 10;
-    private static final long WARM_UP_MILLIS = 2_000;
+    private static final int WARM_UP_SECONDS = 2;
     private static final long POLL_MILLIS = 20;
     private static final long TIMEOUT_MILLIS = 3_600_000;
     private static final int POLLS_PER_SAMPLE = 10;
@@ -122,30 +118,24 @@ public final class FullSyncCommand implements Callable<Integer> {
     /** @param dataBytes the size of all keys and values */
     private record Case(Pair pair, long keys, long dataBytes) {}
 
-    /** @param waits the writers' p99 latency in milliseconds: of all requests if they are paced, else of each window */
-    private record Sync(double seconds, long bytes, List<Double> waits, Usage primary, Usage replica) {}
+    /** @param p99Millis the latency of the writers, or NaN if there are none */
+    private record Sync(double seconds, long bytes, double p99Millis, Cost primary, Cost replica) {}
 
     /** The CPU time of a server during a full resync, and its highest resident memory. */
-    private static final class Usage {
+    private static final class Cost {
         private final ServerProcess server;
         private final long startNanos;
         double cpuSeconds;
         long residentBytes;
 
-        Usage(ServerProcess server) {
+        Cost(ServerProcess server) {
             this.server = server;
-            this.startNanos = Contender.of(server).cpuNanos();
+            this.startNanos = server.cpuNanos();
         }
 
-        void sample() {
-            cpuSeconds = (Contender.of(server).cpuNanos() - startNanos) / 1e9;
-            try (Stream<String> status = Files.lines(Path.of("/proc", Long.toString(server.pid()), "status"))) {
-                status.filter(line -> line.startsWith("VmRSS:"))
-                        .forEach(line -> residentBytes =
-                                Math.max(residentBytes, Long.parseLong(line.replaceAll("[^0-9]", "")) << 10));
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+        void sample() throws IOException {
+            cpuSeconds = (server.cpuNanos() - startNanos) / 1e9;
+            residentBytes = Math.max(residentBytes, Usage.residentBytes(server.pid()));
         }
     }
 
@@ -227,11 +217,7 @@ public final class FullSyncCommand implements Callable<Integer> {
                         sync.seconds(),
                         keys / sync.seconds(),
                         sync.bytes(),
-                        sync.waits().isEmpty()
-                                ? ""
-                                : text(
-                                        "  p99 of writers %.1f ms",
-                                        Spread.of(sync.waits()).median())));
+                        Double.isNaN(sync.p99Millis()) ? "" : text("  p99 of writers %.1f ms", sync.p99Millis())));
             }
         }
         ServerProcess cairn = primaries.get(Kind.CAIRN);
@@ -242,68 +228,49 @@ public final class FullSyncCommand implements Callable<Integer> {
     }
 
     private Sync synchronize(ServerProcess primary, ServerProcess replica, long keys)
-            throws IOException, InterruptedException, ExecutionException {
+            throws IOException, InterruptedException {
         ReplicationPair link = new ReplicationPair(primary, replica);
-        PacedWriters paced =
-                rate == 0 ? null : new PacedWriters(primary, writers == 0 ? PACED_WRITERS : writers, rate, keys, size);
-        if (paced != null) {
-            Thread.sleep(WARM_UP_MILLIS);
-            paced.reset();
+        int connections = writers == 0 && rate > 0 ? PACED_WRITERS : writers;
+        if (rate > 0) {
+            writes(keys).run("127.0.0.1", primary.port(), connections, WARM_UP_SECONDS);
         }
-        AtomicBoolean ended = new AtomicBoolean(writers == 0 || paced != null);
-        FutureTask<List<Double>> writing = new FutureTask<>(() -> write(primary, keys, ended));
-        long sentBefore = sentBytes(primary);
-        Usage ofPrimary = new Usage(primary);
-        Usage ofReplica = new Usage(replica);
-        List<Double> waits = new ArrayList<>();
-        double seconds;
-        long started = System.nanoTime();
-        try {
+        long sentBefore = link.sentBytes();
+        try (BackgroundLoad writing =
+                connections == 0 ? null : new BackgroundLoad(writes(keys), primary.port(), connections)) {
+            Cost ofPrimary = new Cost(primary);
+            Cost ofReplica = new Cost(replica);
+            long started = System.nanoTime();
             link.attach();
-            new Thread(writing, "writers").start();
-            awaitLink(link, List.of(ofPrimary, ofReplica));
+            awaitLink(replica, ofPrimary, ofReplica);
             link.awaitSameKeys();
-            seconds = secondsSince(started);
-        } finally {
-            ended.set(true);
-            if (paced != null) {
-                waits.add(paced.stop());
-            }
+            double seconds = secondsSince(started);
+            double p99Millis =
+                    writing == null ? Double.NaN : writing.stop().micros().getValueAtPercentile(99) / 1e3;
+            return new Sync(seconds, link.sentBytes() - sentBefore, p99Millis, ofPrimary, ofReplica);
         }
-        waits.addAll(writing.get());
-        return new Sync(seconds, sentBytes(primary) - sentBefore, waits, ofPrimary, ofReplica);
+    }
+
+    private Load writes(long keys) {
+        return new Load(new Requests(Mix.WRITE, Distribution.UNIFORM, keys, size, System.nanoTime()), 1, rate);
     }
 
     /** Polls with a cheap command over one connection, because the servers need the processors. */
-    private static void awaitLink(ReplicationPair link, List<Usage> usages) throws IOException, InterruptedException {
-        try (Jedis client = link.replica().client()) {
+    private static void awaitLink(ServerProcess replica, Cost ofPrimary, Cost ofReplica)
+            throws IOException, InterruptedException {
+        try (Jedis client = replica.client()) {
             for (int polls = 0; !"connected".equals(client.role().get(3)); polls++) {
                 if (polls * POLL_MILLIS > TIMEOUT_MILLIS) {
-                    throw new IOException(
-                            "the link is not up, see " + link.replica().log());
+                    throw new IOException("the link is not up, see " + replica.log());
                 }
                 if (polls % POLLS_PER_SAMPLE == 0) {
-                    usages.forEach(Usage::sample);
+                    ofPrimary.sample();
+                    ofReplica.sample();
                 }
                 Thread.sleep(POLL_MILLIS);
             }
         }
-        usages.forEach(Usage::sample);
-    }
-
-    private static long sentBytes(ServerProcess primary) {
-        return ReplicationPair.number(primary, "stats", "total_net_repl_output_bytes");
-    }
-
-    private List<Double> write(ServerProcess primary, long keys, AtomicBoolean ended)
-            throws IOException, InterruptedException {
-        List<Double> waits = new ArrayList<>();
-        while (!ended.get()) {
-            waits.add(new RedisBenchmark(WINDOW, writers, (int) keys, size)
-                    .run("127.0.0.1", primary.port(), "set", 1, perSecond -> {})
-                    .p99Millis());
-        }
-        return waits;
+        ofPrimary.sample();
+        ofReplica.sample();
     }
 
     private static Spread spread(List<Sync> syncs, ToDoubleFunction<Sync> figure) {
@@ -343,8 +310,7 @@ public final class FullSyncCommand implements Callable<Integer> {
         found.forEach((of, syncs) -> {
             Spread seconds = spread(syncs, Sync::seconds);
             double bytes = spread(syncs, Sync::bytes).median();
-            List<Double> waits =
-                    syncs.stream().flatMap(sync -> sync.waits().stream()).toList();
+            Spread p99 = spread(syncs, Sync::p99Millis);
             times.row(
                     of.pair().toString(),
                     text("%,d", of.keys()),
@@ -352,8 +318,8 @@ public final class FullSyncCommand implements Callable<Integer> {
                     text("%.2f", seconds.min()),
                     text("%.2f", seconds.max()),
                     text("%,.0f", of.keys() / seconds.median()),
-                    waits.isEmpty() ? "-" : text("%.1f", Spread.of(waits).median()),
-                    waits.isEmpty() ? "-" : text("%.1f", Spread.of(waits).max()));
+                    Double.isNaN(p99.median()) ? "-" : text("%.1f", p99.median()),
+                    Double.isNaN(p99.median()) ? "-" : text("%.1f", p99.max()));
             costs.row(
                     of.pair().toString(),
                     text("%,d", of.keys()),

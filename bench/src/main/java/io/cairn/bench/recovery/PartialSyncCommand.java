@@ -8,6 +8,7 @@ import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.Signal;
+import io.cairn.bench.process.Usage;
 import io.cairn.bench.recovery.Kind.Pair;
 import io.cairn.bench.report.Chart;
 import io.cairn.bench.report.ProgressOutput;
@@ -257,12 +258,7 @@ public final class PartialSyncCommand implements Callable<Integer> {
     }
 
     private static long residentKilobytes(ServerProcess server) throws IOException {
-        for (String line : Files.readAllLines(Path.of("/proc/" + server.pid() + "/status"))) {
-            if (line.startsWith("VmRSS:")) {
-                return Long.parseLong(line.replaceAll("[^0-9]", ""));
-            }
-        }
-        throw new IOException("/proc does not report the RSS of " + server.name());
+        return Usage.residentBytes(server.pid()) >> 10;
     }
 
     private static void clear(Scratch scratch) throws IOException {

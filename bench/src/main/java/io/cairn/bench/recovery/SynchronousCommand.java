@@ -1,11 +1,12 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.load.ClosedLoop.NUMBER;
-import static io.cairn.bench.load.ClosedLoop.request;
 import static io.cairn.bench.recovery.ReplicationPair.text;
 
-import io.cairn.bench.load.ClosedLoop;
-import io.cairn.bench.process.Contender;
+import io.cairn.bench.load.BackgroundLoad;
+import io.cairn.bench.load.KeyLoader;
+import io.cairn.bench.load.Load;
+import io.cairn.bench.load.RequestSource;
+import io.cairn.bench.load.Template;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.report.ProgressOutput;
@@ -13,10 +14,12 @@ import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -46,6 +49,9 @@ public final class SynchronousCommand implements Callable<Integer> {
     private static final int BACKGROUND_CONNECTIONS = 5;
     private static final int BACKGROUND_WRITES_PER_SECOND = 20_000;
     private static final String VALUE = "v".repeat(100);
+    private static final Template GET = Template.of("GET", "read:" + Template.NUMBER);
+    private static final Template SET = Template.of("SET", "write:" + Template.NUMBER, VALUE);
+    private static final Template WAIT = Template.of("WAIT", "1", "0");
     private static final String ACK = "min-replicas-to-ack";
     private static final String LINEARIZABLE = "linearizable-reads";
 
@@ -205,7 +211,7 @@ public final class SynchronousCommand implements Callable<Integer> {
         pair.attach();
         try (Jedis primary = pair.primary().client();
                 Pipeline pipeline = primary.pipelined()) {
-            IntStream.range(0, keys).forEach(key -> pipeline.set(text("read:%08d", key), VALUE));
+            IntStream.range(0, keys).forEach(key -> pipeline.set(KeyLoader.name("read:", key), VALUE));
         }
         pair.awaitSameKeys();
         return pair;
@@ -238,47 +244,73 @@ public final class SynchronousCommand implements Callable<Integer> {
     }
 
     private Run run(Workload workload, Setup setup, double duration) throws IOException, InterruptedException {
-        double unlimited = Double.POSITIVE_INFINITY;
-        int depth = workload.pipeline();
-        List<ClosedLoop.Group> groups = new ArrayList<>();
-        if (workload.reads()) {
-            groups.add(new ClosedLoop.Group(
-                    CONNECTIONS,
-                    request("GET", "read:" + NUMBER).repeat(depth),
-                    ("$" + VALUE.length() + "\r\n" + VALUE + "\r\n").repeat(depth),
-                    keys,
-                    unlimited));
-        }
-        if (workload.writes()) {
-            groups.add(
-                    workload.reads()
-                            ? writers(
-                                    setup, BACKGROUND_CONNECTIONS, depth, (double) BACKGROUND_WRITES_PER_SECOND / depth)
-                            : writers(setup, CONNECTIONS, depth, unlimited));
-        }
         ReplicationPair pair = setup.pair();
         try (Jedis primary = pair.primary().client()) {
             setup.directives().forEach(primary::configSet);
         }
+        int port = pair.primary().port();
+        int depth = workload.pipeline();
+        Pipelines writes = new Pipelines(SET, depth, setup.waits());
+        Pipelines measured = workload.reads() ? new Pipelines(GET, depth, false) : writes;
         long beforeNanos = cpuNanos(pair);
-        double perSecond = depth * ClosedLoop.run(pair.primary().port(), groups, duration);
+        Load.Outcome outcome;
+        try (BackgroundLoad writers = workload.reads() && workload.writes()
+                ? new BackgroundLoad(writes.load(BACKGROUND_WRITES_PER_SECOND), port, BACKGROUND_CONNECTIONS)
+                : null) {
+            outcome = measured.load(0).run("127.0.0.1", port, CONNECTIONS, duration);
+            if (writers != null) {
+                writers.stop();
+            }
+        }
+        if (outcome.missing() > 0) {
+            throw new IOException(setup.name() + " did not find " + outcome.missing() + " keys");
+        }
         pair.awaitSameOffset(); // otherwise the replica would use CPU time during the next run
-        return new Run(perSecond, (cpuNanos(pair) - beforeNanos) / 1e3 / (perSecond * duration));
+        double commands = (double) outcome.done() * depth / measured.length;
+        return new Run(commands / outcome.seconds(), (cpuNanos(pair) - beforeNanos) / 1e3 / commands);
     }
 
-    private ClosedLoop.Group writers(Setup setup, int connections, int depth, double maxPerSecond) {
-        String sets = request("SET", "write:" + NUMBER, VALUE).repeat(depth);
-        String replies = "+OK\r\n".repeat(depth);
-        String wait = setup.waits() ? request("WAIT", "1", "0") : "";
-        String waitReply = setup.waits() ? ":1\r\n" : "";
-        return separatesWait
-                ? new ClosedLoop.Group(connections, sets, replies, keys, maxPerSecond, wait, waitReply)
-                : new ClosedLoop.Group(connections, sets + wait, replies + waitReply, keys, maxPerSecond);
+    /** Pipelines of one command on random keys. A WAIT can end each of them, or follow its replies. */
+    private final class Pipelines implements RequestSource {
+        private final SplittableRandom random = new SplittableRandom();
+        private final Template command;
+        private final int depth;
+        private final boolean waits;
+        private final int length; // includes a WAIT in the same pipeline
+        private long sent;
+
+        Pipelines(Template command, int depth, boolean waits) {
+            this.command = command;
+            this.depth = depth;
+            this.waits = waits;
+            this.length = waits && !separatesWait ? depth + 1 : depth;
+        }
+
+        /** Returns a load with the given rate, which does not count WAIT, or with maximum throughput for 0. */
+        Load load(double perSecond) {
+            return new Load(this, length, perSecond * length / depth);
+        }
+
+        @Override
+        public int maxBytes() {
+            return SET.bytes();
+        }
+
+        @Override
+        public long next(ByteBuffer out) {
+            long position = sent++ % length;
+            (position == depth ? WAIT : command).write(out, random.nextInt(keys));
+            return waits && separatesWait && position == depth - 1 ? 0 : -1;
+        }
+
+        @Override
+        public void followUp(ByteBuffer out, long number) {
+            WAIT.write(out, number);
+        }
     }
 
     private static long cpuNanos(ReplicationPair pair) {
-        return Contender.of(pair.primary()).cpuNanos()
-                + Contender.of(pair.replica()).cpuNanos();
+        return pair.primary().cpuNanos() + pair.replica().cpuNanos();
     }
 
     private static ResultTable table(Workload workload, List<Setup> setups, List<List<Run>> runs) {

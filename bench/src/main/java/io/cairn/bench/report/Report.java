@@ -90,7 +90,8 @@ public final class Report {
         out.flush();
     }
 
-    private void write(Path file) throws IOException {
+    /** Writes the HTML file. */
+    public void write(Path file) throws IOException {
         String page = resource("io/cairn/bench/report/report.html")
                 .replace("@DATA@", JSON.toJson(new Page(title, facts, notes, pages(), charts)))
                 .replace("@LIBRARY@", resource(chartLibrary()));

@@ -9,8 +9,6 @@ import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.Usage;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -119,11 +117,8 @@ final class Node implements AutoCloseable {
 
     /** Describes the peak memory and the health. */
     String condition() throws IOException, InterruptedException {
-        long peakKilobytes = Files.readAllLines(Path.of("/proc/" + server.pid() + "/status")).stream()
-                .filter(line -> line.startsWith("VmHWM:"))
-                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
-                .sum();
-        String memory = String.format(Locale.ROOT, "peak RSS %,d MiB, %d OOM kills", peakKilobytes >> 10, kills());
+        long peakBytes = Usage.peakResidentBytes(server.pid());
+        String memory = String.format(Locale.ROOT, "peak RSS %,d MiB, %d OOM kills", peakBytes >> 20, kills());
         return product.isCairn() ? memory + ", health " + health() : memory;
     }
 

@@ -1,6 +1,7 @@
 package io.cairn.bench.soak;
 
 import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.Usage;
 import io.cairn.bench.report.ResultTable;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -55,11 +56,7 @@ final class Resources {
     /** Samples a process and returns the values as text. */
     String sampleProcess(String owner, long pid) throws IOException {
         Path process = Path.of("/proc", Long.toString(pid));
-        long residentKilobytes = Files.readAllLines(process.resolve("status")).stream()
-                .filter(line -> line.startsWith("VmRSS:"))
-                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
-                .sum();
-        return add(owner, Kind.MEMORY, residentKilobytes >> 10)
+        return add(owner, Kind.MEMORY, Usage.residentBytes(pid) >> 20)
                 + add(owner, Kind.DESCRIPTORS, descriptors(process))
                 + add(owner, Kind.THREADS, entries(process.resolve("task")));
     }

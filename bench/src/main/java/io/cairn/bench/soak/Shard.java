@@ -12,11 +12,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Three nodes, each under a memory limit, that form one shard and elect their primary.
+ * Three nodes that form one shard and elect their primary.
  *
  * <p>The first node writes the archive. No failover restarts it, because a leak shows only in a long-lived process.
  *
@@ -43,12 +44,10 @@ final class Shard implements AutoCloseable {
         this.cairn = cairn;
     }
 
-    /** Starts the nodes in subdirectories and creates the cluster. */
-    void create(Path directory, long memoryBytes) throws IOException, InterruptedException {
+    /** Starts the nodes in subdirectories, each under a memory limit unless it is 0, and creates the cluster. */
+    void create(Path directory, long memoryBytes, @Nullable String heap) throws IOException, InterruptedException {
         List<Object> create = new ArrayList<>(List.of("cluster", "create"));
         for (String name : List.of("a", "b", "c")) {
-            MemoryLimit limit = MemoryLimit.of("cairn-soak-" + name, memoryBytes);
-            limits.add(limit);
             String directives = "--cluster-enabled yes --cluster-node-timeout 5000 --min-replicas-to-ack 1"
                     + " --wal-segment-bytes 16mb --wal-retention-bytes 128mb --replaced-data-retention-seconds 600"
                     + " --cluster-port " + ServerProcess.freePort();
@@ -59,7 +58,15 @@ final class Shard implements AutoCloseable {
                     ServerProcess.freePort(),
                     directives.split(" "));
             nodes.add(node);
-            node.within(limit).start();
+            if (memoryBytes > 0) {
+                MemoryLimit limit = MemoryLimit.of("cairn-soak-" + name, memoryBytes);
+                limits.add(limit);
+                node.within(limit);
+            }
+            if (heap != null) {
+                node.environment("CAIRN_JAVA_OPTS", "-Xmx" + heap);
+            }
+            node.start();
             create.add("127.0.0.1:" + node.port());
         }
         tool(create.toArray()).orThrow();

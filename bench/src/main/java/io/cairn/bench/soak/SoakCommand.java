@@ -4,6 +4,8 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.report.Report;
+import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.soak.Shard.Failover;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -21,6 +23,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -47,25 +50,35 @@ import redis.clients.jedis.Jedis;
                     + " about seven times the data."
         })
 public final class SoakCommand implements Callable<Integer> {
+    private static final long DEFAULT_MEGABYTES = 320;
     private static final Pattern LOG_PROBLEM =
             Pattern.compile("\\S+ \\S+ (WARN|ERROR) +.+? ([A-Z]\\w+ .*?)( \\w+=.*)?");
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--cairn", required = true, description = "The command bin/cairn of an unpacked package")
-    private Path cairn = Path.of("");
+    @Option(names = "--cairn", description = "The command bin/cairn of an unpacked package. Default: this checkout")
+    private @Nullable Path cairn;
 
-    @Option(names = "--dir", required = true, description = "A new directory for data and server logs, which is kept")
-    private Path directory = Path.of("");
+    @Option(
+            names = "--dir",
+            description = "A new directory for data and server logs, which is kept. Default: a temporary one, which is"
+                    + " kept after a failure")
+    private @Nullable Path keptDirectory;
 
     @Option(names = "--minutes", description = "The duration, without loading and verification")
     private double minutes = 60;
 
-    @Option(names = "--memory", description = "The memory limit of each node in MiB")
-    private long megabytes = 320;
+    @Option(
+            names = "--memory",
+            description = "The memory limit of each node in MiB. With 0, there is none and no cgroup is needed;"
+                    + " the caches then keep growing, so resource usage is reported but not judged")
+    private long megabytes = DEFAULT_MEGABYTES;
 
-    @Option(names = "--ratio", description = "The size of the data relative to that limit")
+    @Option(names = "--heap", description = "The heap of each node, such as 512m. Default: as the launcher sizes it")
+    private @Nullable String heap;
+
+    @Option(names = "--ratio", description = "The size of the data relative to the memory limit, or else to 320 MiB")
     private double ratio = 10;
 
     @Option(names = "--rate", description = "Requests per second")
@@ -74,6 +87,10 @@ public final class SoakCommand implements Callable<Integer> {
     @Option(names = "--seed", description = "The seed of the data and the requests")
     private long seed = 1;
 
+    @Option(names = "--out", description = "A file for a report of the resource usage and the failures")
+    private @Nullable Path out;
+
+    private Path directory = Path.of("");
     private final Set<String> failures = new ConcurrentSkipListSet<>();
     private final Resources resources = new Resources();
 
@@ -88,27 +105,39 @@ public final class SoakCommand implements Callable<Integer> {
         if (!(minutes > 0) || rate < 1 || !(ratio > 0)) {
             throw new ParameterException(spec.commandLine(), "--minutes, --rate and --ratio must be positive");
         }
-        if (Files.exists(directory)) {
-            throw new ParameterException(spec.commandLine(), "--dir " + directory + " already exists");
+        if (keptDirectory != null && Files.exists(keptDirectory)) {
+            throw new ParameterException(spec.commandLine(), "--dir " + keptDirectory + " already exists");
         }
-        directory = directory.toAbsolutePath();
-        long dataBytes = (long) (ratio * (megabytes << 20));
+        directory = keptDirectory == null ? Scratch.create().path() : keptDirectory.toAbsolutePath();
+        Path launcher = cairn == null ? Scratch.root().resolve("bin/cairn") : cairn;
+        long dataBytes = (long) (ratio * ((megabytes == 0 ? DEFAULT_MEGABYTES : megabytes) << 20));
+        Report report = new Report("Cairn: soak test").fact("minutes", minutes);
         Workload workload = new Workload(dataBytes, interval(60, 12), seed);
-        try (Shard shard = new Shard(cairn.toRealPath())) {
-            print("%s, %d MiB per node, seed %d", shard.tool("--version").orThrow(), megabytes, seed);
-            shard.create(directory, megabytes << 20);
+        try (Shard shard = new Shard(launcher.toRealPath())) {
+            String memory = megabytes == 0 ? "no memory limit" : megabytes + " MiB per node";
+            print("%s, %s, seed %d, in %s", shard.tool("--version").orThrow(), memory, seed, directory);
+            shard.create(directory, megabytes << 20, heap);
             print("loading %,d MiB in %,d keys", dataBytes >> 20, workload.keys());
             new Client(shard.nodes(), this::fail).complete(workload.load());
             shard.restartWithArchive(archive(), interval(300, 12));
 
             Client client = new Client(shard.nodes(), this::fail);
             soak(shard, client, workload);
-            print("%s", resources.judge(this::fail));
+            ResultTable usage = resources.judge(megabytes == 0 ? growth -> {} : this::fail);
+            print("%s", usage);
+            report.table(usage).fact("requests", client.replies.get());
             attempt("reading back", () -> readBack(client, workload));
             attempt("expiry", () -> awaitExpiry(shard, workload.keys()));
             attempt("comparing the replicas", () -> compareReplicas(shard));
             attempt("comparing a restore", () -> compareRestore(shard));
             attempt("reading the logs", () -> reportIncidents(shard));
+        }
+        if (out != null) {
+            failures.forEach(report::note);
+            report.fact("failures", failures.size()).write(out);
+        }
+        if (keptDirectory == null && failures.isEmpty()) {
+            Scratch.delete(directory);
         }
         print("%s", failures.isEmpty() ? "PASSED" : "FAILED\n  " + String.join("\n  ", failures));
         return failures.isEmpty() ? 0 : 1;

@@ -10,9 +10,11 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** Smoke-tests each benchmark, with counts that are too small for meaningful results. */
 class RunnerIT {
@@ -26,7 +28,7 @@ class RunnerIT {
                         + " --keys 1000 --clients 5 --settle 0");
         assertTrue(printed.contains("SET P=1\n"), printed);
         assertTrue(printed.contains("GET P=16\n"), printed);
-        assertEquals(4, count(printed, "memory-wal"), printed);
+        assertEquals(5, count(printed, "\n  memory-wal "), printed); // loading and four tests
     }
 
     @Test
@@ -75,29 +77,26 @@ class RunnerIT {
 
     @Test
     void queriesLargeSortedSetAndDeletesLargeSet() throws Exception {
-        StringWriter out = new StringWriter();
-        CommandLine line = Main.commandLine().setOut(new PrintWriter(out));
-        String[] arguments = ("large --members 3000 --deleted 3000 --requests 20 --out "
-                        + directory.resolve("report.html"))
-                .split(" ");
-        assertEquals(0, line.execute(arguments), out.toString());
-        assertTrue(out.toString().contains("ZRANGE_BY_RANK"), out.toString());
+        String printed = run("large --members 3000 --deleted 4000 --entries 2000 --requests 20 --rounds 1");
+        for (String table : List.of("ZRANK P=1 3,000\n", "DEL 4,000\n", "XREVRANGE P=1 2,000\n")) {
+            assertTrue(printed.contains(table), printed);
+        }
     }
 
     @Test
     void readsAndWritesDataLargerThanMemory() throws Exception {
         String printed =
                 run("large-data --memory 0 --keys 2000 --size 100 --seconds 1 --clients 3 --mixes read,a,b,c,d,e,f"
-                        + " --distributions uniform,latest --rates max,50% --pipeline 2");
-        assertTrue(printed.contains("F latest P=2"), printed);
+                        + " --distributions latest --rates max,50% --pipeline 2 --settle 0");
+        assertTrue(printed.contains("F latest P=2 at 50 %\n"), printed);
     }
 
     @Test
     void comparesLargeDataWithAnotherCheckout() throws Exception {
         String printed = run("large-data --memory 0 --keys 2000 --seconds 1 --clients 3 --mixes exists,expire --scan"
                 + " --distributions uniform --without-references --baseline " + System.getProperty("cairn.root"));
-        assertTrue(printed.matches("(?s).*SCAN of all keys.*baseline +2,000 .*"), printed);
-        assertTrue(printed.matches("(?s).*expire uniform P=1 +baseline .*"), printed);
+        assertTrue(printed.matches("(?s:.*)SCAN of all keys\n.*\n.*\n  baseline .* 2,000\n(?s).*"), printed);
+        assertTrue(printed.matches("(?s).*expire uniform P=1\n.*  baseline .*"), printed);
     }
 
     @Test
@@ -125,6 +124,29 @@ class RunnerIT {
     void refusesUnknownMode() {
         CommandLine line = Main.commandLine().setErr(new PrintWriter(new StringWriter()));
         assertEquals(2, line.execute("compare", "--modes", "tape"));
+    }
+
+    @Test
+    void refusesOptionsThatWouldHaveNoEffect() {
+        for (String arguments : List.of(
+                "compare --rates 1000",
+                "large-data --requests 1000",
+                "large-data --rates 50%",
+                "compare --modes redis --baseline other")) {
+            CommandLine line = Main.commandLine().setErr(new PrintWriter(new StringWriter()));
+            assertEquals(2, line.execute(arguments.split(" ")), arguments);
+        }
+    }
+
+    @Test
+    void anAliasHasDefaultsOfItsOwn() {
+        CommandSpec mixed = Main.commandLine()
+                .parseArgs("mixed", "--minutes", "7")
+                .subcommand()
+                .commandSpec();
+        assertEquals(7.0, mixed.findOption("--minutes").<Double>getValue());
+        assertEquals("512m", mixed.findOption("--heap").getValue());
+        assertEquals(0L, mixed.findOption("--memory").<Long>getValue());
     }
 
     private static String print(String arguments) {

@@ -1,4 +1,4 @@
-package io.cairn.bench.largedata;
+package io.cairn.bench.load;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

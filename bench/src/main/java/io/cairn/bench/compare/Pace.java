@@ -1,5 +1,6 @@
-package io.cairn.bench.largedata;
+package io.cairn.bench.compare;
 
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -13,8 +14,16 @@ import java.util.Locale;
 record Pace(double perSecond, double share) {
     static final Pace MAX = new Pace(0, 0);
 
-    /** Parses {@code max}, {@code 20000} or {@code 50%}. */
-    static Pace of(String text) {
+    /** Parses rates of the forms {@code max}, {@code 20000} and {@code 50%}. */
+    static List<Pace> parse(List<String> rates) {
+        List<Pace> paces = rates.stream().map(Pace::of).toList();
+        if (paces.stream().takeWhile(pace -> !pace.isMax()).anyMatch(pace -> pace.share > 0)) {
+            throw new IllegalArgumentException("a percentage in --rates must come after max");
+        }
+        return paces;
+    }
+
+    private static Pace of(String text) {
         if (text.equals("max")) {
             return MAX;
         }
@@ -26,9 +35,9 @@ record Pace(double perSecond, double share) {
         return isShare ? new Pace(0, number / 100) : new Pace(number, 0);
     }
 
-    /** Converts a share of the given maximum throughput to a fixed rate. */
-    Pace after(double max) {
-        return share > 0 ? new Pace(share * max, share) : this;
+    /** Returns the rate for a server with the given maximum throughput, or 0 for a closed loop. */
+    double perSecond(double max) {
+        return share > 0 ? share * max : perSecond;
     }
 
     boolean isMax() {
@@ -40,7 +49,8 @@ record Pace(double perSecond, double share) {
         if (isMax()) {
             return "max";
         }
-        String rate = String.format(Locale.ROOT, "%,.0f/s", perSecond);
-        return share > 0 ? String.format(Locale.ROOT, "%.0f %% (%s)", 100 * share, rate) : rate;
+        return share > 0
+                ? String.format(Locale.ROOT, "%.0f %%", 100 * share)
+                : String.format(Locale.ROOT, "%,.0f/s", perSecond);
     }
 }

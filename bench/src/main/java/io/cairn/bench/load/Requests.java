@@ -1,9 +1,8 @@
-package io.cairn.bench.largedata;
+package io.cairn.bench.load;
 
-import io.cairn.bench.load.KeyLoader;
-import io.cairn.bench.load.RequestSource;
+import static io.cairn.server.command.TextBytes.ascii;
+
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
 /**
@@ -11,29 +10,36 @@ import java.util.SplittableRandom;
  *
  * <p><i>Confined to one thread.</i>
  */
-final class Requests implements RequestSource {
+public final class Requests implements RequestSource {
     /** The maximum number of keys in a scan. */
-    static final int MAX_SCANNED = 100;
+    private static final int MAX_SCANNED = 100;
 
     private static final int TEXT_BYTES = 4 << 20;
+    private static final String KEY = "key:" + Template.NUMBER;
+    private static final Template GET = Template.of("GET", KEY);
+    private static final Template EXISTS = Template.of("EXISTS", KEY);
+    private static final Template EXPIRE = Template.of("EXPIRE", KEY, "86400");
+    private static final Template ARGUMENT = new Template(Template.bulks(KEY));
 
     private final Mix mix;
     private final Distribution.Chooser chooser;
     private final SplittableRandom random;
     private final int valueBytes;
     private final byte[] text;
+    private final Template setUpToValue;
     private long keys;
 
     /**
      * @param keys the number of existing keys
      * @param valueBytes the size of written values
      */
-    Requests(Mix mix, Distribution distribution, long keys, int valueBytes, long seed) {
+    public Requests(Mix mix, Distribution distribution, long keys, int valueBytes, long seed) {
         this.mix = mix;
         this.random = new SplittableRandom(seed);
         this.chooser = distribution.over(keys, random);
         this.keys = keys;
         this.valueBytes = valueBytes;
+        this.setUpToValue = new Template("*3\r\n" + Template.bulks("SET", KEY) + "$" + valueBytes + "\r\n");
         this.text = new byte[TEXT_BYTES + valueBytes];
         for (int i = 0; i < text.length; i++) {
             text[i] = (byte) ('0' + random.nextInt(64)); // As incompressible as the loaded values.
@@ -41,7 +47,7 @@ final class Requests implements RequestSource {
     }
 
     /** Returns the current number of keys. */
-    long keys() {
+    public long keys() {
         return keys;
     }
 
@@ -55,9 +61,9 @@ final class Requests implements RequestSource {
         Mix.Kind kind = mix.kind(random.nextInt(100));
         long key = kind == Mix.Kind.INSERT ? keys++ : chooser.next(keys);
         switch (kind) {
-            case READ, READ_THEN_UPDATE -> ascii(out, "*2\r\n$3\r\nGET\r\n" + bulk(key));
-            case EXISTS -> ascii(out, "*2\r\n$6\r\nEXISTS\r\n" + bulk(key));
-            case EXPIRE -> ascii(out, "*3\r\n$6\r\nEXPIRE\r\n" + bulk(key) + "$5\r\n86400\r\n");
+            case READ, READ_THEN_UPDATE -> GET.write(out, key);
+            case EXISTS -> EXISTS.write(out, key);
+            case EXPIRE -> EXPIRE.write(out, key);
             case UPDATE, INSERT -> set(out, key);
             case SCAN -> scan(out, key, 1 + random.nextInt(MAX_SCANNED));
         }
@@ -70,23 +76,15 @@ final class Requests implements RequestSource {
     }
 
     private void set(ByteBuffer out, long key) {
-        ascii(out, "*3\r\n$3\r\nSET\r\n" + bulk(key) + "$" + valueBytes + "\r\n");
+        setUpToValue.write(out, key);
         out.put(text, random.nextInt(TEXT_BYTES), valueBytes).put((byte) '\r').put((byte) '\n');
     }
 
     private void scan(ByteBuffer out, long from, int count) {
         long to = Math.min(keys, from + count);
-        ascii(out, "*" + (to - from + 1) + "\r\n$4\r\nMGET\r\n");
+        out.put(ascii("*" + (to - from + 1) + "\r\n" + Template.bulks("MGET")));
         for (long key = from; key < to; key++) {
-            ascii(out, bulk(key));
+            ARGUMENT.write(out, key);
         }
-    }
-
-    private static String bulk(long key) {
-        return "$16\r\n" + KeyLoader.name("key:", key) + "\r\n";
-    }
-
-    private static void ascii(ByteBuffer out, String words) {
-        out.put(words.getBytes(StandardCharsets.US_ASCII));
     }
 }

@@ -1,4 +1,4 @@
-package io.cairn.bench.largedata;
+package io.cairn.bench.load;
 
 import java.util.Locale;
 
@@ -7,7 +7,7 @@ import java.util.Locale;
  *
  * <p><i>Immutable.</i>
  */
-enum Mix {
+public enum Mix {
     /** GET. */
     READ(100, 0, 0, 0),
     /** SET of existing keys. */
@@ -39,10 +39,6 @@ enum Mix {
         this.updates = updates;
         this.inserts = inserts;
         this.scans = scans;
-    }
-
-    static Mix of(String text) {
-        return valueOf(text.toUpperCase(Locale.ROOT));
     }
 
     /** The kinds of request. */

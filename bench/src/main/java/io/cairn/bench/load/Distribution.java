@@ -1,4 +1,4 @@
-package io.cairn.bench.largedata;
+package io.cairn.bench.load;
 
 import java.util.Locale;
 import java.util.SplittableRandom;
@@ -8,17 +8,13 @@ import java.util.SplittableRandom;
  *
  * <p><i>Immutable.</i>
  */
-enum Distribution {
+public enum Distribution {
     /** All keys are equally likely. */
     UNIFORM,
     /** The k-th most popular key has weight 1 / k^0.99. Popular keys are scattered over the key range. */
     ZIPFIAN,
     /** Zipfian, with the most recently inserted keys being the most popular. */
     LATEST;
-
-    static Distribution of(String text) {
-        return valueOf(text.toUpperCase(Locale.ROOT));
-    }
 
     @Override
     public String toString() {

@@ -1,0 +1,55 @@
+package io.cairn.bench.compare;
+
+import io.cairn.bench.report.Spread;
+import java.util.Locale;
+
+/**
+ * A quantity that is measured in each round, and its column in the report.
+ *
+ * <p><i>Immutable.</i>
+ */
+enum Figure {
+    RATE("requests/s", "%,.0f"),
+    SLOWEST_SECOND("slowest second", "%,.0f"),
+    CPU("CPU us/request", "%.2f"),
+    P50("p50 ms", "%,.3f", 50),
+    P99("p99 ms", "%,.3f", 99),
+    P999("p99.9 ms", "%,.3f", 99.9),
+    LONGEST("longest ms", "%,.3f", 100),
+    READ("B read/request", "%,.0f"),
+    WRITTEN("B written/request", "%,.0f"),
+    MISSES("misses", "%,.0f"),
+    DISK("disk MB", "%,.0f"),
+    KEYS("keys", "%,.0f");
+
+    final String title;
+
+    /** The percentile of the latency that the figure stands for, or 0. */
+    final double percentile;
+
+    private final String format;
+
+    Figure(String title, String format) {
+        this(title, format, 0);
+    }
+
+    Figure(String title, String format, double percentile) {
+        this.title = title;
+        this.format = format;
+        this.percentile = percentile;
+    }
+
+    /** Returns the value that represents several rounds: the worst for an extreme, and otherwise the median. */
+    double summary(Spread rounds) {
+        return switch (this) {
+            case SLOWEST_SECOND -> rounds.min();
+            case LONGEST, MISSES -> rounds.max();
+            default -> rounds.median();
+        };
+    }
+
+    /** Formats a value, which is NaN if it was not measured. */
+    String format(double value) {
+        return Double.isNaN(value) ? "-" : String.format(Locale.ROOT, format, value);
+    }
+}

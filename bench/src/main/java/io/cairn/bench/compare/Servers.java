@@ -1,0 +1,136 @@
+package io.cairn.bench.compare;
+
+import io.cairn.bench.process.Contender;
+import io.cairn.bench.process.MemoryLimit;
+import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.Signal;
+import io.cairn.bench.process.SlowDisk;
+import io.cairn.bench.report.Report;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/**
+ * The servers of a comparison, and the options that select them.
+ *
+ * <p>Only one child process runs at a time. The others are suspended, so that the compactions and garbage collections
+ * that a workload causes slow down only its own server.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+final class Servers implements AutoCloseable {
+    @Option(
+            names = "--modes",
+            split = ",",
+            defaultValue = "disk,memory-wal,memory,redis",
+            description = "Servers to start: disk, memory-wal, memory, redis (AOF everysec), redis-memory (no AOF)."
+                    + " Default: ${DEFAULT-VALUE}")
+    private List<String> modes = List.of();
+
+    @Option(
+            names = "--against",
+            paramLabel = "NAME=HOST:PORT",
+            description = "A running server; the keys of the workloads are overwritten on it. May be repeated.")
+    private List<String> against = List.of();
+
+    @Option(names = "--baseline", paramLabel = "CHECKOUT", description = "Also run another checkout in Cairn's modes.")
+    private @Nullable Path baseline;
+
+    @Option(names = "--without-cairn", description = "Omit the servers of this checkout.")
+    private boolean withoutCairn;
+
+    @Option(
+            names = "--memory",
+            paramLabel = "MIB",
+            defaultValue = "0",
+            description = "Memory limit of each Cairn server, including the page cache; 0 for none."
+                    + " Default: ${DEFAULT-VALUE}")
+    private long megabytes;
+
+    @Option(names = "--disk", defaultValue = "local", description = "The disk of Cairn: " + SlowDisk.FORMS)
+    private SlowDisk disk = SlowDisk.LOCAL;
+
+    @Option(names = "--java-opts", defaultValue = "", description = "Additional JVM options for Cairn.")
+    private String javaOptions = "";
+
+    private final List<Contender> contenders = new ArrayList<>();
+    private final List<ServerProcess> children = new ArrayList<>();
+    private final List<MemoryLimit> limits = new ArrayList<>();
+    private @Nullable ServerProcess running;
+
+    /**
+     * Checks the options.
+     *
+     * @throws IllegalArgumentException if one is invalid
+     */
+    void validate() {
+        against.forEach(Contender::parse);
+        if (chosenModes().stream().noneMatch(Mode::isCairn) && baseline != null) {
+            throw new IllegalArgumentException("--baseline needs one of Cairn's modes in --modes");
+        }
+    }
+
+    private List<Mode> chosenModes() {
+        return modes.stream().filter(text -> !text.isBlank()).map(Mode::of).toList();
+    }
+
+    /** Starts the servers, and describes them in the report. */
+    List<Contender> start(Scratch scratch, Report report) throws IOException, InterruptedException {
+        boolean hasOneMode = chosenModes().stream().filter(Mode::isCairn).count() == 1;
+        for (Mode mode : chosenModes()) {
+            if (!mode.isCairn() || !withoutCairn) {
+                start(mode, mode.text(), Scratch.root(), scratch, report);
+            }
+            if (mode.isCairn() && baseline != null) {
+                start(mode, hasOneMode ? "baseline" : "baseline-" + mode.text(), baseline, scratch, report);
+            }
+        }
+        against.forEach(text -> contenders.add(Contender.parse(text)));
+        return List.copyOf(contenders);
+    }
+
+    private void start(Mode mode, String name, Path checkout, Scratch scratch, Report report)
+            throws IOException, InterruptedException {
+        ServerProcess child = mode.server(name, checkout, scratch.directory(name));
+        children.add(child);
+        if (mode.isCairn()) {
+            disk.attach(child.environment("CAIRN_JAVA_OPTS", javaOptions), scratch);
+            if (megabytes > 0) {
+                MemoryLimit limit = MemoryLimit.of("cairn-bench-" + name, megabytes << 20);
+                limits.add(limit);
+                child.within(limit);
+                report.fact("Cairn's memory limit", limit);
+            }
+        }
+        child.start();
+        if (mode.isCairn()) {
+            report.fact("Cairn's JVM", (child.info("server", "java_version") + " " + javaOptions).strip());
+            report.fact("Cairn's disk", disk);
+        }
+        Signal.STOP.send(child);
+        contenders.add(Contender.of(child));
+    }
+
+    /** Suspends the server that has been running, and resumes the given one. */
+    void switchTo(Contender next) throws IOException, InterruptedException {
+        if (running != null) {
+            Signal.STOP.send(running);
+        }
+        running = next.process();
+        if (running != null) {
+            Signal.CONTINUE.send(running);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        children.forEach(ServerProcess::close);
+        for (MemoryLimit limit : limits) {
+            limit.close();
+        }
+    }
+}
