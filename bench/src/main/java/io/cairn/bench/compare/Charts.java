@@ -7,18 +7,17 @@ import java.util.List;
 import java.util.function.BiFunction;
 
 /**
- * The charts of a comparison, each with one series per server.
+ * The charts in the HTML report of a comparison, each with one series per server.
  *
  * <p><i>Confined to the main thread.</i>
  */
 record Charts(List<String> servers, List<Results> workloads) {
-    /** Adds the charts of the HTML report. */
-    void addTo(Report report, String reference) {
+    void addTo(Report report, List<String> references) {
         report.chart(of("Throughput (median, lowest and highest round)", "requests per second", Figure.RATE));
-        if (servers.contains(reference) && servers.size() > 1) {
-            report.chart(of(
-                    "Throughput relative to " + reference, "times", (each, server) -> each.ratio(server, reference)));
+        if (references.stream().anyMatch(servers::contains) && servers.size() > 1) {
+            report.chart(of("Throughput relative to " + String.join(" or ", references), "times", Results::ratio));
         }
+        report.chart(of("Server CPU time per request", "microseconds", Figure.CPU));
         report.chart(of("Latency, 99th percentile", "milliseconds", Figure.P99));
     }
 

@@ -8,7 +8,9 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
+import redis.clients.jedis.Jedis;
 
 /**
  * One command, which {@code redis-benchmark} sends a fixed number of times at maximum throughput.
@@ -22,13 +24,16 @@ record CommandWorkload(Setup setup, String test, int pipeline, long elements) im
     /**
      * What all commands of a comparison share.
      *
-     * @param filled the current size of the collections, by server and key
+     * @param filled the data that was loaded last, by server
      */
-    record Setup(RedisBenchmark client, ProgressOutput progress, Map<String, Long> filled) {
+    record Setup(RedisBenchmark client, ProgressOutput progress, Map<String, Filled> filled) {
         Setup(RedisBenchmark client, ProgressOutput progress) {
             this(client, progress, new HashMap<>());
         }
     }
+
+    /** The data of a test, which the next round can reuse if the test does not change its size. */
+    record Filled(ElementTest test, long count) {}
 
     CommandWorkload {
         if (elements > 0 && ElementTest.named(test).isEmpty()) {
@@ -57,23 +62,41 @@ record CommandWorkload(Setup setup, String test, int pipeline, long elements) im
                 .orElse(true);
     }
 
-    /** Loads the collection, unless the previous round has left it at the right size. */
+    /**
+     * Loads the collection, unless the previous round has left it at the right size. The collection of the previous
+     * workload is deleted, so that the memory in use does not depend on the order of the workloads.
+     */
     @Override
     public void prepare(Contender server) {
         if (elements == 0) {
             return;
         }
-        ElementTest collection = elementTest();
-        String where = server.name() + ' ' + collection.key();
-        long count = collection.filled(elements, setup.client.requests());
-        if (!Long.valueOf(count).equals(setup.filled.remove(where))) {
-            setup.progress.status("filling " + server.name() + " for " + name());
-            try (CollectionFiller loader = new CollectionFiller(server.client(), setup.client.valueBytes())) {
-                collection.fill(loader, count);
-            }
+        Filled next = new Filled(elementTest(), elementTest().filled(elements, setup.client.requests()));
+        Filled last = setup.filled.put(server.name(), next);
+        if (last != null
+                && last.test.keepsSize()
+                && last.test.key().equals(next.test.key())
+                && last.count == next.count) {
+            return;
         }
-        if (collection.keepsSize()) {
-            setup.filled.put(where, count);
+        setup.progress.status("filling " + server.name() + " for " + name());
+        Jedis client = server.client();
+        try (CollectionFiller loader = new CollectionFiller(client, setup.client.valueBytes())) {
+            if (last != null && last.test.hasOneKey()) {
+                client.del(last.test.key());
+            }
+            next.test.fill(loader, next.count);
+        }
+    }
+
+    /** Returns the size of the collection, or -1 if there is none. The built-in tests use myset, myhash and so on. */
+    private double members(Contender server) {
+        Optional<ElementTest> collection = ElementTest.named(test).filter(ElementTest::hasOneKey);
+        try (Jedis client = server.client()) {
+            return collection
+                    .map(known -> known.members(client, elements == 0 ? "my" : ""))
+                    .orElse(-1L)
+                    .doubleValue();
         }
     }
 
@@ -81,6 +104,7 @@ record CommandWorkload(Setup setup, String test, int pipeline, long elements) im
     public Sample run(Contender server) throws IOException, InterruptedException {
         Consumer<String> rate = now -> setup.progress.status(name() + "  " + server.name() + "  " + now + "/s so far");
         RedisBenchmark client = isSingleRequest() ? new RedisBenchmark(1, 1, 1, 1) : setup.client;
+        double membersBefore = members(server);
         RedisBenchmark.Outcome outcome = elements == 0
                 ? client.run(server.host(), server.port(), test, pipeline, rate)
                 : client.run(
@@ -94,6 +118,8 @@ record CommandWorkload(Setup setup, String test, int pipeline, long elements) im
                 .with(Figure.RATE, isSingleRequest() ? Double.NaN : outcome.requestsPerSecond())
                 .with(Figure.P50, outcome.p50Millis())
                 .with(Figure.P99, outcome.p99Millis())
-                .with(Figure.LONGEST, outcome.maxMillis());
+                .with(Figure.LONGEST, outcome.maxMillis())
+                .with(Figure.MEMBERS_BEFORE, membersBefore)
+                .with(Figure.MEMBERS_AFTER, members(server));
     }
 }

@@ -9,18 +9,21 @@ import io.cairn.bench.process.Usage;
 import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
+import redis.clients.jedis.Jedis;
 
 /**
  * {@code cairn-bench compare}: measures several servers under the same workloads, in the same run.
@@ -40,10 +43,12 @@ public final class CompareCommand implements Callable<Integer> {
     private Servers servers = new Servers();
 
     @Option(
-            names = "--reference",
-            defaultValue = "redis",
-            description = "The server that ratios refer to. Default: ${DEFAULT-VALUE}")
-    private String reference = "redis";
+            names = "--latency",
+            paramLabel = "RATE",
+            split = ",",
+            description = "First measure the latency at this many requests per second, from the scheduled send time:"
+                    + " half GET and half SET of uniformly chosen keys, without pipelining.")
+    private List<Integer> latencyRates = List.of();
 
     @Option(
             names = "--workloads",
@@ -95,7 +100,7 @@ public final class CompareCommand implements Callable<Integer> {
     @Option(
             names = "--seconds",
             defaultValue = "10",
-            description = "Time per round of a mix. Default: ${DEFAULT-VALUE}")
+            description = "Time per round of --latency and of a mix. Default: ${DEFAULT-VALUE}")
     private int seconds;
 
     @Option(names = "--scan", description = "After loading, measure a SCAN of all keys.")
@@ -138,6 +143,9 @@ public final class CompareCommand implements Callable<Integer> {
     @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
+    @Option(names = "--chart", paramLabel = "FILE", description = "Also draw the results as SVG.")
+    private @Nullable Path chart;
+
     private final ProgressOutput progress = ProgressOutput.standard();
 
     /** Runs the comparison. */
@@ -164,8 +172,12 @@ public final class CompareCommand implements Callable<Integer> {
                     all.add(measure(workload, contenders, warmup, rounds));
                 }
             }
-            all.forEach(results -> report.table(results.table(reference)));
-            new Charts(contenders.stream().map(Contender::name).toList(), all).addTo(report, reference);
+            all.forEach(results -> report.table(results.table()));
+            List<String> names = contenders.stream().map(Contender::name).toList();
+            new Charts(names, all).addTo(report, servers.references());
+            if (chart != null) {
+                Files.writeString(chart, ComparisonChart.draw(names, all));
+            }
         }
         report.publish(out, spec.commandLine().getOut());
         return 0;
@@ -175,6 +187,9 @@ public final class CompareCommand implements Callable<Integer> {
         List<Pace> paces = Pace.parse(rates);
         MixWorkload.Setup setup = new MixWorkload.Setup(new Keys(keys, size), clients, seconds);
         List<Workload> workloads = new ArrayList<>();
+        for (Pace pace : Pace.parse(latencyRates.stream().map(String::valueOf).toList())) {
+            workloads.add(new MixWorkload(setup, Mix.A, Distribution.UNIFORM, 1, pace));
+        }
         for (Distribution distribution : distributions) {
             for (Mix mix : mixes) {
                 for (int pipeline : pipelines) {
@@ -183,7 +198,10 @@ public final class CompareCommand implements Callable<Integer> {
             }
         }
         if (mixes.isEmpty()) {
-            refuseWithout("--mixes", "--distributions", "--rates", "--seconds");
+            refuseWithout("--mixes", "--distributions", "--rates");
+        }
+        if (workloads.isEmpty()) {
+            refuseWithout("--latency or --mixes", "--seconds");
         }
         return workloads;
     }
@@ -232,7 +250,9 @@ public final class CompareCommand implements Callable<Integer> {
                 .note("Ratios are computed per round; the table shows their median, not the ratio of medians.");
         if (workloads.stream().anyMatch(MixWorkload.class::isInstance)) {
             report.fact("mixes", seconds + " s per round")
-                    .note("At a fixed rate, latency is measured from the scheduled send time.");
+                    .note(
+                            "At a fixed rate, latency is measured from the scheduled send time. The percentiles of a mix cover all rounds.")
+                    .note("A latency up to the client pause can be due to the client, or to its waiting for a CPU.");
         }
         if (workloads.stream().anyMatch(CommandWorkload.class::isInstance)) {
             report.fact("tests", RedisBenchmark.version() + ", " + requests + " requests per round");
@@ -246,9 +266,9 @@ public final class CompareCommand implements Callable<Integer> {
                 .toList();
         report.fact("preloaded keys", String.format(Locale.ROOT, "%,d", keys));
         report.table(
-                measure(new Keys.Loading(new Keys(keys, size)), empty, 0, 1).table(reference));
+                measure(new Keys.Loading(new Keys(keys, size)), empty, 0, 1).table());
         if (scans) {
-            report.table(measure(new Keys.Scan(), contenders, 0, 1).table(reference));
+            report.table(measure(new Keys.Scan(), contenders, 0, 1).table());
         }
     }
 
@@ -268,7 +288,7 @@ public final class CompareCommand implements Callable<Integer> {
     private Results measure(Workload workload, List<Contender> contenders, int unreported, int reported)
             throws IOException, InterruptedException {
         Results results =
-                new Results(workload, contenders.stream().map(Contender::name).toList());
+                new Results(workload, contenders.stream().map(Contender::name).toList(), servers.references());
         List<Contender> order = new ArrayList<>(contenders);
         for (int round = 1 - unreported; round <= reported; round++) {
             for (Contender contender : order) {
@@ -297,8 +317,12 @@ public final class CompareCommand implements Callable<Integer> {
         Usage before = Usage.of(contender);
         Sample sample = workload.run(contender);
         Usage used = Usage.of(contender).since(before);
+        try (Jedis client = contender.client()) {
+            sample.with(Figure.KEYS, (double) client.dbSize());
+        }
         double count = (double) sample.requests();
         return sample.with(Figure.CPU, used.cpuNanos() / 1e3 / count)
+                .with(Figure.RESIDENT, Usage.residentBytes(contender) / 1e6)
                 .with(Figure.READ, used.readBytes() / count)
                 .with(Figure.WRITTEN, used.writtenBytes() / count);
     }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import redis.clients.jedis.Jedis;
 
 /**
  * A workload on collections of a given size: its request, and the data that is loaded first.
@@ -93,6 +94,24 @@ enum ElementTest {
     /** Returns the key or key prefix. Tests that share it overwrite each other's data. */
     String key() {
         return request.get(1).replace(RANDOM, "");
+    }
+
+    /** Returns whether all requests use one collection. */
+    boolean hasOneKey() {
+        return !request.get(1).contains(RANDOM);
+    }
+
+    /** Returns the size of the collection, which has the given prefix before its key. */
+    long members(Jedis client, String prefix) {
+        String key = prefix + key();
+        return switch (key()) {
+            case "list" -> client.llen(key);
+            case "set" -> client.scard(key);
+            case "hash" -> client.hlen(key);
+            case "zset" -> client.zcard(key);
+            case "stream" -> client.xlen(key);
+            default -> throw new IllegalStateException(this + " uses no collection");
+        };
     }
 
     /** Returns the request as arguments for redis-benchmark. */

@@ -16,11 +16,15 @@ enum Figure {
     P99("p99 ms", "%,.3f", 99),
     P999("p99.9 ms", "%,.3f", 99.9),
     LONGEST("longest ms", "%,.3f", 100),
+    CLIENT_PAUSE("client pause ms", "%,.3f"),
+    RESIDENT("resident MB", "%,.0f"),
     READ("B read/request", "%,.0f"),
     WRITTEN("B written/request", "%,.0f"),
     MISSES("misses", "%,.0f"),
     DISK("disk MB", "%,.0f"),
-    KEYS("keys", "%,.0f");
+    KEYS("keys", "%,.0f"),
+    MEMBERS_BEFORE("members before", "%,.0f"),
+    MEMBERS_AFTER("members after", "%,.0f");
 
     final String title;
 
@@ -43,7 +47,7 @@ enum Figure {
     double summary(Spread rounds) {
         return switch (this) {
             case SLOWEST_SECOND -> rounds.min();
-            case LONGEST, MISSES -> rounds.max();
+            case LONGEST, CLIENT_PAUSE, RESIDENT, MISSES -> rounds.max();
             default -> rounds.median();
         };
     }

@@ -38,8 +38,7 @@ record Keys(long count, int valueBytes) {
         @Override
         public Sample run(Contender server) {
             long started = System.nanoTime();
-            long found = KeyScan.count(server, "*");
-            return sample(found, started).with(Figure.KEYS, (double) found);
+            return sample(KeyScan.count(server, "*"), started);
         }
     }
 

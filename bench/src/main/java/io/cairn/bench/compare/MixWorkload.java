@@ -30,7 +30,13 @@ record MixWorkload(Setup setup, Mix mix, Distribution distribution, int pipeline
 
     @Override
     public String name() {
-        return mix + " " + distribution + " P=" + pipeline + (pace.isMax() ? "" : " at " + pace);
+        return (mix == Mix.A ? "GET and SET" : mix) + " " + distribution + " P=" + pipeline
+                + (pace.isMax() ? "" : " at " + pace);
+    }
+
+    @Override
+    public boolean hasFixedRate() {
+        return !pace.isMax();
     }
 
     @Override
@@ -39,6 +45,7 @@ record MixWorkload(Setup setup, Mix mix, Distribution distribution, int pipeline
         // Each round has a new seed, because the keys of the previous round are now cached.
         Requests requests = new Requests(mix, distribution, keys, setup.keys.valueBytes(), System.nanoTime());
         double perSecond = pace.perSecond(setup.maxPerSecond.getOrDefault(server.name(), 0.0));
+        System.gc(); // The load allocates so little that this client then needs no collection during the round.
         Load.Outcome outcome =
                 new Load(requests, pipeline, perSecond).run(server.host(), server.port(), setup.clients, setup.seconds);
         setup.insertedKeys.put(server.name(), requests.keys() - setup.keys.count());
@@ -48,6 +55,7 @@ record MixWorkload(Setup setup, Mix mix, Distribution distribution, int pipeline
         return new Sample(outcome.done(), outcome.micros())
                 .with(Figure.RATE, outcome.perSecond())
                 .with(Figure.SLOWEST_SECOND, (double) outcome.slowestSecond())
+                .with(Figure.CLIENT_PAUSE, hasFixedRate() ? outcome.pauseNanos() / 1e6 : Double.NaN)
                 .with(Figure.MISSES, (double) outcome.missing());
     }
 }

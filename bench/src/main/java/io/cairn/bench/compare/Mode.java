@@ -1,59 +1,57 @@
 package io.cairn.bench.compare;
 
+import io.cairn.bench.process.Program;
 import io.cairn.bench.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
-/** A server configuration to compare. */
-enum Mode {
-    /** Cairn with data in RocksDB and the WAL synced every second. */
-    DISK,
-    /** Cairn with data in memory and the WAL synced every second. */
-    MEMORY_WAL,
-    /** Cairn with data in memory and no WAL. */
-    MEMORY,
-    /** Redis with an AOF that is synced every second and not rewritten during the run. */
-    REDIS,
-    /** Redis without an append-only file. */
-    REDIS_MEMORY;
+/**
+ * A server configuration to compare. A WAL or AOF is synced every second, and the AOF is not rewritten.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param text the name on the command line and in reports
+ * @param peer null for Cairn, {@code redis} for the server on the PATH, or a name that {@code bin/cairn-peers} knows
+ */
+record Mode(String text, @Nullable String peer, List<String> directives) {
+    private static final Pattern PEER = Pattern.compile("(redis|(?:redis|valkey)-[0-9.]+)(-memory)?");
+    private static final List<String> WITH_AOF = List.of(
+            "--appendonly", "yes", "--appendfsync", "everysec", "--auto-aof-rewrite-percentage", "0", "--save", "");
+    private static final List<String> WITHOUT_AOF = List.of("--appendonly", "no", "--save", "");
 
-    /** Returns the name used on the command line and in reports. */
-    String text() {
-        return name().toLowerCase(Locale.ROOT).replace('_', '-');
-    }
-
-    static Mode of(String text) {
-        return valueOf(text.toUpperCase(Locale.ROOT).replace('-', '_'));
+    static Mode of(String name) {
+        String text = name.toLowerCase(Locale.ROOT).replace('_', '-');
+        Matcher peer = PEER.matcher(text);
+        if (peer.matches()) {
+            return new Mode(text, peer.group(1), peer.group(2) == null ? WITH_AOF : WITHOUT_AOF);
+        }
+        List<String> directives = switch (text) {
+            case "disk" -> List.of("--appendfsync", "everysec");
+            case "memory-wal" -> List.of("--engine", "memory", "--appendfsync", "everysec", "--save", "");
+            case "memory" -> List.of("--engine", "memory", "--wal", "no", "--save", "");
+            default -> throw new IllegalArgumentException("unknown mode " + name);
+        };
+        return new Mode(text, null, directives);
     }
 
     boolean isCairn() {
-        return this != REDIS && this != REDIS_MEMORY;
+        return peer == null;
     }
 
-    ServerProcess server(String name, Path root, Path directory) throws IOException {
+    /** Prepares a server, after downloading it if it is a peer that is missing. */
+    ServerProcess server(String name, Path checkout, Path directory) throws IOException, InterruptedException {
         int port = ServerProcess.freePort();
-        return switch (this) {
-            case DISK -> ServerProcess.cairn(name, root, directory, port, "--appendfsync", "everysec");
-            case MEMORY_WAL ->
-                ServerProcess.cairn(
-                        name, root, directory, port, "--engine", "memory", "--appendfsync", "everysec", "--save", "");
-            case MEMORY ->
-                ServerProcess.cairn(name, root, directory, port, "--engine", "memory", "--wal", "no", "--save", "");
-            case REDIS ->
-                ServerProcess.redis(
-                        name,
-                        directory,
-                        port,
-                        "--appendonly",
-                        "yes",
-                        "--appendfsync",
-                        "everysec",
-                        "--auto-aof-rewrite-percentage",
-                        "0",
-                        "--save",
-                        "");
-            case REDIS_MEMORY -> ServerProcess.redis(name, directory, port, "--appendonly", "no", "--save", "");
-        };
+        String[] words = directives.toArray(String[]::new);
+        if (peer == null) {
+            return ServerProcess.cairn(name, checkout, directory, port, words);
+        }
+        return peer.equals("redis")
+                ? ServerProcess.redis(name, directory, port, words)
+                : ServerProcess.peer(name, Program.peer(peer), directory, port, words);
     }
 }

@@ -4,6 +4,7 @@ import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -20,10 +21,12 @@ import org.HdrHistogram.Histogram;
  */
 final class Results {
     private final Workload workload;
+    private final List<String> references;
     private final Map<String, List<Sample>> samples = new LinkedHashMap<>();
 
-    /** Creates empty results. The table lists the servers in the given order. */
-    Results(Workload workload, List<String> servers) {
+    /** Creates empty results. Ratios refer to the fastest of the references. */
+    Results(Workload workload, List<String> servers, List<String> references) {
+        this.references = references;
         this.workload = workload;
         servers.forEach(server -> samples.put(server, new ArrayList<>()));
     }
@@ -54,10 +57,19 @@ final class Results {
         return new Spread(figure.summary(rounds), rounds.min(), rounds.max());
     }
 
-    /** Returns the ratios of the throughput of two servers within each round, or NaN. */
-    Spread ratio(String server, String reference) {
+    /** Returns the reference with the highest median throughput, or an empty name if none was measured. */
+    private String reference() {
+        return references.stream()
+                .filter(samples::containsKey)
+                .max(Comparator.comparingDouble(
+                        server -> spread(server, Figure.RATE).median()))
+                .orElse("");
+    }
+
+    /** Returns the ratios of a server's throughput to that of the reference within each round, or NaN. */
+    Spread ratio(String server) {
         List<Sample> ours = rounds(server);
-        List<Sample> theirs = rounds(reference);
+        List<Sample> theirs = rounds(reference());
         return spread(IntStream.range(0, Math.min(ours.size(), theirs.size()))
                 .mapToObj(i -> ours.get(i).get(Figure.RATE) / theirs.get(i).get(Figure.RATE)));
     }
@@ -68,11 +80,13 @@ final class Results {
     }
 
     /** Returns a row for each server, and a column for each figure that was measured. */
-    ResultTable table(String reference) {
+    ResultTable table() {
+        String reference = reference();
+        boolean comparesRates = isMeasured(Figure.RATE) && !workload.hasFixedRate();
         List<Figure> figures =
                 Stream.of(Figure.values()).filter(this::isMeasured).toList();
-        boolean hasRange = isMeasured(Figure.RATE) && samples.values().stream().anyMatch(rounds -> rounds.size() > 1);
-        boolean hasRatio = isMeasured(Figure.RATE) && samples.containsKey(reference);
+        boolean hasRange = comparesRates && samples.values().stream().anyMatch(rounds -> rounds.size() > 1);
+        boolean hasRatio = comparesRates && samples.containsKey(reference);
         List<String> header = new ArrayList<>(List.of("server"));
         if (hasRatio) {
             addCells(header, hasRange, "vs " + reference, "min", "max");
@@ -82,7 +96,7 @@ final class Results {
         for (String server : samples.keySet()) {
             List<String> row = new ArrayList<>(List.of(server));
             if (hasRatio) {
-                Spread ratio = ratio(server, reference);
+                Spread ratio = ratio(server);
                 addCells(row, hasRange, times(ratio.median()), times(ratio.min()), times(ratio.max()));
             }
             for (Figure figure : figures) {

@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -27,8 +29,10 @@ final class Servers implements AutoCloseable {
             names = "--modes",
             split = ",",
             defaultValue = "disk,memory-wal,memory,redis",
-            description = "Servers to start: disk, memory-wal, memory, redis (AOF everysec), redis-memory (no AOF)."
-                    + " Default: ${DEFAULT-VALUE}")
+            description =
+                    "Servers to start: disk, memory-wal, memory, redis (the one on the PATH), or a Redis or Valkey"
+                            + " of cairn-peers, such as redis-8.6 or valkey-9.1. A peer has an AOF unless -memory is appended."
+                            + " Default: ${DEFAULT-VALUE}")
     private List<String> modes = List.of();
 
     @Option(
@@ -39,6 +43,12 @@ final class Servers implements AutoCloseable {
 
     @Option(names = "--baseline", paramLabel = "CHECKOUT", description = "Also run another checkout in Cairn's modes.")
     private @Nullable Path baseline;
+
+    @Option(
+            names = "--reference",
+            description = "The server that ratios refer to. Default: redis if there is one, otherwise the fastest peer"
+                    + " in each workload, otherwise the baseline")
+    private @Nullable String reference;
 
     @Option(names = "--without-cairn", description = "Omit the servers of this checkout.")
     private boolean withoutCairn;
@@ -110,9 +120,25 @@ final class Servers implements AutoCloseable {
         if (mode.isCairn()) {
             report.fact("Cairn's JVM", (child.info("server", "java_version") + " " + javaOptions).strip());
             report.fact("Cairn's disk", disk);
+        } else {
+            String valkey = child.info("server", "valkey_version");
+            report.fact(name, "version " + (valkey == null ? child.info("server", "redis_version") : valkey));
         }
         Signal.STOP.send(child);
         contenders.add(Contender.of(child));
+    }
+
+    /** Returns the names of the servers of which ratios refer to the fastest. */
+    List<String> references() {
+        List<String> names = contenders.stream().map(Contender::name).toList();
+        if (reference != null || names.contains("redis")) {
+            return List.of(Objects.requireNonNullElse(reference, "redis"));
+        }
+        List<String> peers = Stream.concat(
+                        chosenModes().stream().filter(mode -> !mode.isCairn()).map(Mode::text),
+                        against.stream().map(text -> Contender.parse(text).name()))
+                .toList();
+        return peers.isEmpty() ? List.of("baseline") : peers;
     }
 
     /** Suspends the server that has been running, and resumes the given one. */

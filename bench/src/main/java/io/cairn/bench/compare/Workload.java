@@ -12,6 +12,11 @@ interface Workload {
     /** Returns the title of the workload in the report. */
     String name();
 
+    /** Returns whether the requests are sent at a fixed rate, so that their throughput says little. */
+    default boolean hasFixedRate() {
+        return false;
+    }
+
     /** Loads the data that a round needs. This is not measured. */
     default void prepare(Contender server) {}
 

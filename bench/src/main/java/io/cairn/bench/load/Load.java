@@ -41,6 +41,7 @@ public final class Load {
     private long startNanos;
     private long sent;
     private long done;
+    private long pauseNanos;
     private long limit = Long.MAX_VALUE;
     private volatile boolean isStopped;
 
@@ -63,8 +64,11 @@ public final class Load {
      * @param missing the number of requested keys that did not exist
      * @param micros the request latencies
      * @param eachSecond the completed requests in each second
+     * @param pauseNanos at a fixed rate, the longest time that this client took for one iteration of its loop although
+     *     it had an idle connection; latencies up to this can be the client's own
      */
-    public record Outcome(double seconds, long done, long missing, Histogram micros, List<Long> eachSecond) {
+    public record Outcome(
+            double seconds, long done, long missing, Histogram micros, List<Long> eachSecond, long pauseNanos) {
         /** Returns the mean throughput. */
         public double perSecond() {
             return done / seconds;
@@ -102,17 +106,23 @@ public final class Load {
             long now = startNanos;
             while (now < endNanos && done < limit && !isStopped) {
                 sendWhatIsDue(now);
+                boolean isPacing = perSecond > 0 && !idle.isEmpty();
+                long before = now;
                 wait(selector, now);
                 now = System.nanoTime();
+                pauseNanos = Math.max(pauseNanos, isPacing ? now - before : 0);
                 for (SelectionKey key : selector.selectedKeys()) {
                     ((Connection) key.attachment()).go(now);
                 }
                 selector.selectedKeys().clear();
             }
+            if (perSecond > 0) {
+                recordUnanswered(now);
+            }
             long missing = connections.stream()
                     .mapToLong(each -> each.replies.missing())
                     .sum();
-            return new Outcome((now - startNanos) / 1e9, done, missing, micros, List.copyOf(eachSecond));
+            return new Outcome((now - startNanos) / 1e9, done, missing, micros, List.copyOf(eachSecond), pauseNanos);
         } finally {
             for (Connection connection : connections) {
                 connection.channel.close();
@@ -156,8 +166,24 @@ public final class Load {
         }
     }
 
+    /** Records how long the open requests have waited, so that a stall at the end of the run is not lost. */
+    private void recordUnanswered(long now) {
+        for (Connection connection : connections) {
+            if (connection.awaited > 0) {
+                record(connection.dueNanos, now, connection.size);
+            }
+        }
+        for (; sent < limit && dueNanos() < now; sent += pipeline) {
+            record(dueNanos(), now, pipeline);
+        }
+    }
+
+    private void record(long dueNanos, long now, int count) {
+        micros.recordValueWithCount(Math.min(MAX_MICROS, Math.max(0, now - dueNanos) / 1000), count);
+    }
+
     private void note(long dueNanos, long now, int requestsDone) {
-        micros.recordValueWithCount(Math.min(MAX_MICROS, Math.max(0, now - dueNanos) / 1000), requestsDone);
+        record(dueNanos, now, requestsDone);
         done += requestsDone;
         int second = (int) ((now - startNanos) / 1_000_000_000);
         while (eachSecond.size() <= second) {

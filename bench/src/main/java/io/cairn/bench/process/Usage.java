@@ -48,6 +48,12 @@ public record Usage(long cpuNanos, long readBytes, long readCalls, long writtenB
                 .orElse(0L);
     }
 
+    /** Returns the resident memory of a server, or -1 if it is not a visible process of this machine. */
+    public static long residentBytes(Contender contender) throws IOException {
+        long pid = pid(contender);
+        return of(pid).equals(UNKNOWN) ? -1 : residentBytes(pid);
+    }
+
     /** Returns the resident memory of a local process. */
     public static long residentBytes(long pid) throws IOException {
         return number(Path.of("/proc/" + pid + "/status"), "VmRSS:") << 10;

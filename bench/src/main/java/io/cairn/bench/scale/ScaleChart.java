@@ -1,5 +1,6 @@
 package io.cairn.bench.scale;
 
+import io.cairn.bench.report.Svg;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +32,6 @@ import java.util.stream.Stream;
  */
 final class ScaleChart {
     private static final String POINTS = "points.tsv";
-    private static final List<String> COLORS = List.of("#0b62a4", "#d9730d", "#6b6b6b");
     private static final List<Double> TICKS = List.of(0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 30.0);
     private static final int PANEL = 400;
     private static final int LEFT = 74;
@@ -40,7 +40,7 @@ final class ScaleChart {
     private static final int HEIGHT = 200;
 
     private final Map<String, NavigableMap<Double, Point>> series = new LinkedHashMap<>();
-    private final StringBuilder svg = new StringBuilder();
+    private final Svg svg = new Svg();
 
     /** The uniform GETs of one server at one ratio of data to memory. */
     record Point(String server, double ratio, double perSecond, double readBytes) {}
@@ -68,19 +68,15 @@ final class ScaleChart {
     }
 
     private String draw() {
-        add(
-                "<svg xmlns='http://www.w3.org/2000/svg' width='800' height='305' font-family='sans-serif' font-size='12'>");
-        add("<rect width='800' height='305' fill='white'/>");
         panel(0, "Uniform GETs per second", Point::perSecond);
         panel(PANEL, "KB read from disk per GET", point -> point.readBytes / 1000);
         int index = 0;
         for (String server : series.keySet()) {
             int x = LEFT + 110 * index;
-            add("<circle cx='%d' cy='291' r='4' fill='%s'/>", x, color(index++));
-            text(x + 10, 295, "start", Character.toUpperCase(server.charAt(0)) + server.substring(1));
+            svg.add("<circle cx='%d' cy='291' r='4' fill='%s'/>", x, Svg.color(index++));
+            svg.text(x + 10, 295, "start", Character.toUpperCase(server.charAt(0)) + server.substring(1));
         }
-        add("</svg>");
-        return svg.toString();
+        return svg.document(800, 305);
     }
 
     /** Draws a panel whose vertical axis is logarithmic if the values call for that, and otherwise starts at 0. */
@@ -95,27 +91,27 @@ final class ScaleChart {
         DoubleUnaryOperator y = number -> TOP + HEIGHT * (high - scale.applyAsDouble(number)) / (high - low);
 
         int left = offset + LEFT;
-        add("<text x='%d' y='18' font-weight='bold'>%s</text>", left, title);
+        svg.title(left, 18, title);
         for (double tick : ticks) {
             double at = y.applyAsDouble(tick);
-            add("<path d='M%d %.1fh%d' stroke='#ddd'/>", left, at, WIDTH);
-            text(left - 6, at + 4, "end", label(tick));
+            svg.add("<path d='M%d %.1fh%d' stroke='#ddd'/>", left, at, WIDTH);
+            svg.text(left - 6, at + 4, "end", label(tick));
         }
         for (double tick : TICKS) {
-            text(left + x(tick), TOP + HEIGHT + 17, "middle", label(tick));
+            svg.text(left + x(tick), TOP + HEIGHT + 17, "middle", label(tick));
         }
-        text(left + WIDTH / 2.0, TOP + HEIGHT + 35, "middle", "ratio of data to memory");
+        svg.text(left + WIDTH / 2.0, TOP + HEIGHT + 35, "middle", "ratio of data to memory");
         int index = 0;
         for (NavigableMap<Double, Point> points : series.values()) {
-            String color = color(index++);
+            String color = Svg.color(index++);
             StringJoiner line = new StringJoiner(" ");
             for (Point point : points.values()) {
                 double atX = left + x(point.ratio);
                 double atY = y.applyAsDouble(value.applyAsDouble(point));
-                add("<circle cx='%.1f' cy='%.1f' r='3' fill='%s'/>", atX, atY, color);
+                svg.add("<circle cx='%.1f' cy='%.1f' r='3' fill='%s'/>", atX, atY, color);
                 line.add(String.format(Locale.ROOT, "%.1f,%.1f", atX, atY));
             }
-            add("<polyline points='%s' fill='none' stroke='%s' stroke-width='2'/>", line, color);
+            svg.add("<polyline points='%s' fill='none' stroke='%s' stroke-width='2'/>", line, color);
         }
     }
 
@@ -153,17 +149,5 @@ final class ScaleChart {
 
     private static String label(double number) {
         return new DecimalFormat("#,##0.##", DecimalFormatSymbols.getInstance(Locale.ROOT)).format(number);
-    }
-
-    private static String color(int index) {
-        return COLORS.get(index % COLORS.size());
-    }
-
-    private void text(double x, double y, String anchor, String text) {
-        add("<text x='%.1f' y='%.1f' text-anchor='%s'>%s</text>", x, y, anchor, text);
-    }
-
-    private void add(String format, Object... values) {
-        svg.append(String.format(Locale.ROOT, format, values)).append('\n');
     }
 }

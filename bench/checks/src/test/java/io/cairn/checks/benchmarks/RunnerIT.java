@@ -23,12 +23,16 @@ class RunnerIT {
 
     @Test
     void comparesAllModes() throws Exception {
+        Path chart = directory.resolve("chart.svg");
         String printed =
                 run("compare --modes disk,memory-wal,memory,redis,redis-memory --rounds 1 --warmup 0 --requests 5000"
-                        + " --keys 1000 --clients 5 --settle 0");
+                        + " --keys 1000 --clients 5 --settle 0 --latency 500 --seconds 1 --chart " + chart);
+        assertTrue(printed.contains("GET and SET uniform P=1 at 500/s\n"), printed);
+        String svg = Files.readString(chart);
+        assertTrue(svg.contains(">p99.9<") && svg.contains(">GET P=16<") && !svg.contains("NaN"), svg);
         assertTrue(printed.contains("SET P=1\n"), printed);
         assertTrue(printed.contains("GET P=16\n"), printed);
-        assertEquals(5, count(printed, "\n  memory-wal "), printed); // loading and four tests
+        assertEquals(6, count(printed, "\n  memory-wal .* 1,000(?=\n)"), printed); // the keys in each table
     }
 
     @Test
@@ -37,6 +41,7 @@ class RunnerIT {
                 + " --pipeline 16 --elements 200,1000 --workloads incr,mset,lpush,rpop,lrange_100,sadd,spop,hset,hgetall,zadd,"
                 + "zpopmin,zrange,zscore,zrank,zcount");
         assertTrue(printed.contains("LRANGE_100 P=16 200\n"), printed);
+        assertTrue(printed.matches("(?s:.*)ZPOPMIN P=16 200\n.*\n  disk .* 5,200 +\\d{3}\n(?s).*"), printed);
         assertTrue(printed.contains("ZCOUNT P=16 1,000\n"), printed);
     }
 
