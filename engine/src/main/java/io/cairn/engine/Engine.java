@@ -141,8 +141,8 @@ public final class Engine implements Closeable {
     public void recover(SnapshotSource seed) throws IOException {
         String examined = startupCheck.await();
         EngineContext detached = new EngineContext(context.clock(), context.steps());
-        detached.configure(old -> old.withLimits(options.limits()));
-        detached.configure(old -> old.withFixedDiskThreads(context.settings().fixedDiskThreads()));
+        int diskThreads = context.settings().fixedDiskThreads();
+        detached.configure(old -> old.withLimits(options.limits()).withFixedDiskThreads(diskThreads));
         CommittableBatch replaying = new CommittableBatch(detached, true);
         DirectoryOpener opening = new DirectoryOpener(data, options, examined, detached, replaying, executor, seed);
         DataDirectory.@Nullable Current current = data.current();

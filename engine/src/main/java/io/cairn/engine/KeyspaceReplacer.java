@@ -10,6 +10,7 @@ import io.cairn.engine.directory.LostWrites;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.KeyspaceSettings;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.maintenance.Collector;
@@ -145,10 +146,8 @@ final class KeyspaceReplacer {
             context.staged();
             EngineContext detached = new EngineContext(context.clock());
             detached.keyspace(next.keyspace());
-            detached.configure(
-                    settings -> settings.withLimits(context.settings().limits()));
-            detached.configure(
-                    settings -> settings.withFixedDiskThreads(context.settings().fixedDiskThreads()));
+            KeyspaceSettings live = context.settings();
+            detached.configure(empty -> empty.withLimits(live.limits()).withFixedDiskThreads(live.fixedDiskThreads()));
             preparation.of(next, detached);
             if (next.keyspace().wal() instanceof Wal log && active.wal() instanceof Wal before) {
                 log.copySettingsFrom(before);

@@ -31,7 +31,7 @@ final class ClientHeap {
             }
 
             @Override
-            public long stayingBytes() {
+            public long datasetExcessBytes() {
                 return Math.max(0, datasetBytes(engine) - heap / 4); // a quarter of the heap is reserved for it
             }
         });

@@ -2,8 +2,8 @@ package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.keyspace.state.WriteAdmission;
+import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.CommandTable;

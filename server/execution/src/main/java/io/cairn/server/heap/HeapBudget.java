@@ -40,7 +40,7 @@ public final class HeapBudget implements SharedHeap {
         }
 
         /** Bytes of rows that stay on the heap. */
-        default long stayingBytes() {
+        default long datasetExcessBytes() {
             return 0;
         }
     }
@@ -207,7 +207,7 @@ public final class HeapBudget implements SharedHeap {
 
     private boolean fits(HeapShare share, long bytes) {
         boolean isAlone = takenBytes + changedBytes == 0;
-        return Math.min(bytes, maxBytes) <= freeBytes() + (isAlone ? heldBytes() : -rows.stayingBytes())
+        return Math.min(bytes, maxBytes) <= freeBytes() + (isAlone ? heldBytes() : -rows.datasetExcessBytes())
                 || share.bytes > 0
                         && changedBytes == 0
                         && shares.stream().allMatch(each -> each == share || each.wantedBytes > 0);
@@ -221,7 +221,7 @@ public final class HeapBudget implements SharedHeap {
 
     @Override
     public synchronized boolean take(long bytes, boolean anyway) {
-        boolean isThere = anyway || waiting.isEmpty() && bytes <= freeBytes() - rows.stayingBytes();
+        boolean isThere = anyway || waiting.isEmpty() && bytes <= freeBytes() - rows.datasetExcessBytes();
         changedBytes += isThere ? bytes : 0;
         return isThere;
     }

@@ -82,7 +82,7 @@ final class Loop {
     private final Queue<Connection> dismissed = new ConcurrentLinkedQueue<>();
     private final Deque<Connection> ready = new ArrayDeque<>();
     private final Deque<Connection> unfinished = new ArrayDeque<>(); // have yielded with requests left
-    private final List<ClientRun> leaving = new ArrayList<>(); // their next commands go to the pool
+    private final List<ClientRun> offloaded = new ArrayList<>(); // their next commands go to the pool
     private final AtomicInteger fullPushQueues;
     private final ReplicaWait replicaWait;
     private final ReplyGate gate;
@@ -347,7 +347,7 @@ final class Loop {
 
     /** Queues a client's requests for submission to the pool at the end of the iteration. */
     void offload(ClientRun run) {
-        leaving.add(run);
+        offloaded.add(run);
     }
 
     /** Counts an error that unblocks a client; the command was counted as successful when it blocked. */
@@ -447,10 +447,10 @@ final class Loop {
         } finally {
             endScheduled = wasScheduled;
         }
-        for (int i = 0; i < leaving.size(); i++) {
-            leaving.get(i).submit();
+        for (int i = 0; i < offloaded.size(); i++) {
+            offloaded.get(i).submit();
         }
-        leaving.clear();
+        offloaded.clear();
         services.counters().batches.increment();
         services.counters().activity.noted();
         traffic.publish();

@@ -108,10 +108,8 @@ public final class WatchedKeys {
             return false;
         }
         if (current.modified) {
-            if (CommittableBatch.of(batch)
-                    .context()
-                    .committed()
-                    .hasPending()) { // the abort reveals the write, so it waits like a read
+            // The abort reveals the write, so it waits like a read.
+            if (CommittableBatch.of(batch).context().committed().hasPending()) {
                 keys.keySet().forEach(name -> batch.readStored(name.db(), name.array()));
             }
             return true;

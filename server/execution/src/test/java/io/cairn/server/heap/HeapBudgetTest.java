@@ -23,7 +23,7 @@ class HeapBudgetTest {
         }
 
         @Override
-        public long stayingBytes() {
+        public long datasetExcessBytes() {
             return staying;
         }
     });

@@ -186,12 +186,7 @@ public final class SlotRouter implements ClusterRouting {
                 && keys.check == ExistenceCheck.EXACT
                 && now.isHeld(slot)
                 && (writes.getAsBoolean()
-                        || !ofChannels
-                                && CommittableBatch.of(keys.batch)
-                                        .context()
-                                        .committed()
-                                        .probes()
-                                        .isActive())) {
+                        || !ofChannels && keys.committed().probes().isActive())) {
             throw new WouldBlockException((Need.Until) () -> !control.topology().isHeld(slot));
         }
         return isHere ? null : endpoints.redirection("MOVED", keys.slot, owner, session);
@@ -204,8 +199,7 @@ public final class SlotRouter implements ClusterRouting {
      */
     private void persistMigrations(Keys keys) {
         if (keys.check != ExistenceCheck.NOT && !control.areOpenSlotsReplicated()) {
-            CommittedOffset committed =
-                    CommittableBatch.of(keys.batch).context().committed();
+            CommittedOffset committed = keys.committed();
             if (committed.lacksReplicas()) {
                 throw new CommandException(UNREPLICATED);
             }
@@ -326,6 +320,10 @@ public final class SlotRouter implements ClusterRouting {
             this.batch = batch;
             this.topology = topology;
             this.check = check;
+        }
+
+        CommittedOffset committed() {
+            return CommittableBatch.of(batch).context().committed();
         }
 
         boolean isMoving() {
