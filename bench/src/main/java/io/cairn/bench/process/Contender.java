@@ -2,8 +2,6 @@ package io.cairn.bench.process;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import redis.clients.jedis.DefaultJedisClientConfig;
-import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol;
 
@@ -14,8 +12,6 @@ import redis.clients.jedis.Protocol;
  */
 public record Contender(
         String name, String host, int port, @Nullable ServerProcess process) {
-    private static final int TIMEOUT_MILLIS = 60_000;
-
     /** Creates a contender for a child process. */
     public static Contender of(ServerProcess process) {
         return new Contender(process.name(), "127.0.0.1", process.port(), process);
@@ -37,12 +33,7 @@ public record Contender(
 
     /** Opens a new connection. */
     public Jedis client() {
-        return new Jedis(
-                new HostAndPort(host, port),
-                DefaultJedisClientConfig.builder()
-                        .timeoutMillis(TIMEOUT_MILLIS)
-                        .autoNegotiateProtocol(false)
-                        .build());
+        return new Endpoint(host, port).client();
     }
 
     /** Returns whether the server supports a command. */
@@ -50,18 +41,6 @@ public record Contender(
         try (Jedis client = client()) {
             Object reply = client.sendCommand(Protocol.Command.COMMAND, "INFO", command);
             return !(reply instanceof List<?> infos) || infos.get(0) instanceof List<?>;
-        }
-    }
-
-    /** Returns an INFO field, or null if it is absent. */
-    public @Nullable String info(String section, String field) {
-        try (Jedis jedis = client()) {
-            for (String line : jedis.info(section).split("\r\n", -1)) {
-                if (line.startsWith(field + ":")) {
-                    return line.substring(field.length() + 1);
-                }
-            }
-            return null;
         }
     }
 }

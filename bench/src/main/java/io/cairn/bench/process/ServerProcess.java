@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -157,17 +158,24 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Opens a new connection. */
     public Jedis client() {
-        return Contender.of(this).client();
+        return new Endpoint("127.0.0.1", port).client();
     }
 
     /** Returns an INFO field, or null if it is absent. */
     public @Nullable String info(String section, String field) {
-        return Contender.of(this).info(section, field);
+        return new Endpoint("127.0.0.1", port).info(section, field);
     }
 
     /** Returns the CPU time since the server started, in nanoseconds. */
     public long cpuNanos() {
-        return Usage.cpuNanos(pid());
+        return cpuNanos(pid());
+    }
+
+    static long cpuNanos(long pid) {
+        return ProcessHandle.of(pid)
+                .flatMap(process -> process.info().totalCpuDuration())
+                .map(Duration::toNanos)
+                .orElse(0L);
     }
 
     /** Returns the display name. */

@@ -3,7 +3,6 @@ package io.cairn.bench.process;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
@@ -26,7 +25,7 @@ public record Usage(long cpuNanos, long readBytes, long readCalls, long writtenB
     /** Returns the process ID of a server on this machine, or -1. */
     private static long pid(Contender contender) {
         boolean isLocal = List.of("127.0.0.1", "localhost").contains(contender.host());
-        String pid = isLocal ? contender.info("server", "process_id") : null;
+        String pid = isLocal ? new Endpoint(contender.host(), contender.port()).info("server", "process_id") : null;
         return pid == null ? -1 : Long.parseLong(pid);
     }
 
@@ -35,17 +34,13 @@ public record Usage(long cpuNanos, long readBytes, long readCalls, long writtenB
         try {
             Path file = Path.of("/proc/" + pid + "/io");
             return new Usage(
-                    cpuNanos(pid), number(file, "read_bytes:"), number(file, "syscr:"), number(file, "write_bytes:"));
+                    ServerProcess.cpuNanos(pid),
+                    number(file, "read_bytes:"),
+                    number(file, "syscr:"),
+                    number(file, "write_bytes:"));
         } catch (IOException | NumberFormatException e) {
             return UNKNOWN;
         }
-    }
-
-    static long cpuNanos(long pid) {
-        return ProcessHandle.of(pid)
-                .flatMap(process -> process.info().totalCpuDuration())
-                .map(Duration::toNanos)
-                .orElse(0L);
     }
 
     /** Returns the resident memory of a server, or -1 if it is not a visible process of this machine. */
