@@ -47,6 +47,7 @@
     <errorprone.version>2.42.0</errorprone.version>
     <gson.version>2.14.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <jackson.version>3.3.0</jackson.version>
     <jcstress.version>0.16</jcstress.version>
     <jedis.version>8.0.2</jedis.version>
     <jmh.version>1.37</jmh.version>
@@ -61,6 +62,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
+    <re2j.version>1.8</re2j.version>
     <redisson.version>4.7.0</redisson.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -289,6 +291,16 @@
         <groupId>com.dynatrace.hash4j</groupId>
         <artifactId>hash4j</artifactId>
         <version>${hash4j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>tools.jackson.core</groupId>
+        <artifactId>jackson-core</artifactId>
+        <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.re2j</groupId>
+        <artifactId>re2j</artifactId>
+        <version>${re2j.version}</version>
       </dependency>
       <dependency>
         <groupId>at.yawk.lz4</groupId>
@@ -530,6 +542,14 @@
                 <artifact>org.bouncycastle:*</artifact>
                 <excludes>
                   <exclude>META-INF/services/java.security.Provider</exclude>
+                </excludes>
+              </filter>
+              <!-- These have the names of Cairn's own files. server/app copies them to META-INF/licenses. -->
+              <filter>
+                <artifact>tools.jackson.core:*</artifact>
+                <excludes>
+                  <exclude>META-INF/LICENSE</exclude>
+                  <exclude>META-INF/NOTICE</exclude>
                 </excludes>
               </filter>
               <!-- Only one file of the library is used; the others are for bundlers. -->

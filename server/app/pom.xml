@@ -173,6 +173,14 @@
                     <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
                   </fileMappers>
                 </artifactItem>
+                <artifactItem>
+                  <groupId>tools.jackson.core</groupId>
+                  <artifactId>jackson-core</artifactId>
+                  <outputDirectory>${cairn.licenses}/tools.jackson.core</outputDirectory>
+                  <fileMappers>
+                    <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
+                  </fileMappers>
+                </artifactItem>
                 <!-- This jar has the texts that all jars of the SDK share, and those of its copy of Jackson. -->
                 <artifactItem>
                   <groupId>software.amazon.awssdk</groupId>

@@ -15,7 +15,7 @@
   <description>Runs a Cairn server inside a Java program.</description>
 
   <dependencies>
-    <!-- The jar contains the server and Netty. As an optional dependency, neither they nor Logback reach the host. -->
+    <!-- The jar contains the server, Netty, Jackson and RE2/J. As an optional dependency, neither they nor Logback reach the host. -->
     <dependency>
       <groupId>io.cairn</groupId>
       <artifactId>server-app</artifactId>
@@ -72,7 +72,7 @@
           <forceCreation>true</forceCreation>
         </configuration>
       </plugin>
-      <!-- Netty is relocated, so that the host can use any version of it and shares no buffer pool with the server. -->
+      <!-- The libraries in the jar are relocated, so that the host can use any version of them and shares no buffer pool with the server. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
@@ -96,6 +96,8 @@
                   <include>io.netty:netty-transport-*-epoll</include>
                   <include>io.netty:netty-transport-*-io_uring</include>
                   <include>io.netty:netty-transport-native-unix-common</include>
+                  <include>tools.jackson.core:jackson-core</include>
+                  <include>com.google.re2j:re2j</include>
                 </includes>
               </artifactSet>
               <filters combine.self="override">
@@ -113,6 +115,13 @@
                     <exclude>META-INF/native/*riscv64*</exclude>
                     <exclude>META-INF/versions/*/module-info.class</exclude>
                   </excludes>
+                </filter>
+                <!-- The classes for later JDKs would not be relocated, and META-INF/licenses has the licence texts. -->
+                <filter>
+                  <artifact>tools.jackson.core:*</artifact>
+                  <includes>
+                    <include>tools/**</include>
+                  </includes>
                 </filter>
               </filters>
               <relocations>
@@ -135,6 +144,14 @@
                 <relocation>
                   <pattern>io.cairn.server</pattern>
                   <shadedPattern>io.cairn.internal.server</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>tools.jackson</pattern>
+                  <shadedPattern>io.cairn.internal.tools.jackson</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>com.google.re2j</pattern>
+                  <shadedPattern>io.cairn.internal.com.google.re2j</shadedPattern>
                 </relocation>
                 <relocation>
                   <pattern>io.netty</pattern>

@@ -47,7 +47,7 @@ class ArchitectureTest {
     /** The modules in their line, each with the libraries that it may use; it sees all modules before it. */
     private enum Module {
         WAL("net.jpountz.."),
-        ENGINE("org.rocksdb..", "net.jpountz..", "com.sun.management.."),
+        ENGINE("org.rocksdb..", "net.jpountz..", "tools.jackson.core..", "com.sun.management.."),
         SNAPSHOT("net.jpountz.."),
         REPLICATION("net.jpountz.."),
         SERVER(
@@ -55,6 +55,7 @@ class ArchitectureTest {
                 "ch.qos.logback..",
                 "net.jpountz..",
                 "com.dynatrace.hash4j..",
+                "com.google.re2j..",
                 "picocli..",
                 "org.bouncycastle..",
                 "software.amazon.awssdk..",
