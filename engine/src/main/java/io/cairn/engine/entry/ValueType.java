@@ -14,7 +14,8 @@ public enum ValueType {
     SET("set", 2, 2, true),
     ZSET("zset", 3, 5, true),
     HASH("hash", 4, 4, true),
-    STREAM("stream", 5, 15, false);
+    STREAM("stream", 5, 15, false),
+    JSON("ReJSON-RL", 6, ValueType.RDB_MODULE, false);
 
     /** The RDB type of all values that are transferred as a {@link ModuleValue}. */
     public static final int RDB_MODULE = 7;

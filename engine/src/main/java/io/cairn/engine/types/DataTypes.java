@@ -9,6 +9,7 @@ import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.element.BatchElements;
 import io.cairn.engine.types.element.CheckedRows;
 import io.cairn.engine.types.hash.HashType;
+import io.cairn.engine.types.json.JsonType;
 import io.cairn.engine.types.list.ListType;
 import io.cairn.engine.types.set.SetType;
 import io.cairn.engine.types.spi.CollectionType;
@@ -36,6 +37,7 @@ public final class DataTypes {
             case ZSET -> SortedSetType.INSTANCE;
             case HASH -> HashType.INSTANCE;
             case STREAM -> StreamType.INSTANCE;
+            case JSON -> JsonType.INSTANCE;
         };
     }
 

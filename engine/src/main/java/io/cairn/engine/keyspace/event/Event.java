@@ -20,7 +20,7 @@ public enum Event {
     STREAM('t'),
     /** A read found no key. Not included in {@code A}. */
     KEY_MISS('m'),
-    /** Module events, which Cairn never emits. */
+    /** The events of the JSON commands, which come from a module in Redis. */
     MODULE('d'),
     /** A key was created. Not included in {@code A}. */
     NEW('n'),

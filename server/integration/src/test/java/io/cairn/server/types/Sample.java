@@ -37,6 +37,15 @@ record Sample(
                 new Sample(
                         (key, n) -> List.of("XADD", key, n + "-1", "field", text(n)),
                         key -> List.of("XRANGE", key, "-", "+"));
+            case JSON ->
+                new Sample(
+                        key -> List.of(List.of("JSON.SET", key, "$", "{\"o\":{},\"a\":[0.1,[]],\"s\":\"\\n\\u00e9\"}")),
+                        (key, n) -> switch (n % 3) {
+                            case 0 -> List.of("JSON.SET", key, "$.o['\"" + n + "']", '"' + text(n) + '"');
+                            case 1 -> List.of("JSON.ARRAPPEND", key, "$.a[1]", '"' + text(n) + '"');
+                            default -> List.of("JSON.STRAPPEND", key, "$.s", '"' + text(n) + '"');
+                        },
+                        key -> List.of("JSON.GET", key));
         };
     }
 

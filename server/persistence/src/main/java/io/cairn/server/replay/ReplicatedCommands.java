@@ -9,6 +9,7 @@ import io.cairn.server.command.functions.FunctionEngine;
 import io.cairn.server.command.geo.GeoCommands;
 import io.cairn.server.command.hashes.HashCommands;
 import io.cairn.server.command.hyperloglog.HyperLogLogCommands;
+import io.cairn.server.command.json.JsonCommands;
 import io.cairn.server.command.keys.KeyCommands;
 import io.cairn.server.command.lists.ListCommands;
 import io.cairn.server.command.pubsub.PublishCommands;
@@ -42,6 +43,7 @@ public final class ReplicatedCommands {
         all.addAll(GeoCommands.commands());
         all.addAll(HyperLogLogCommands.commands());
         all.addAll(StreamCommands.commands());
+        all.addAll(JsonCommands.commands());
         all.addAll(new FunctionCommands(functions).commands());
         all.addAll(DatabaseCommands.commands());
         return all;

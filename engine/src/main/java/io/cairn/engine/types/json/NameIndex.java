@@ -1,0 +1,195 @@
+package io.cairn.engine.types.json;
+
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+
+/**
+ * The index from the names of a paged object to the positions of its members. Positions are stable, because a member is
+ * added at the end, and the last one takes the place of one that is removed.
+ *
+ * <pre>
+ *   bucket  ( hash(4) position(4) )*      the hash is the start of the SHA-256 of the quoted name
+ * </pre>
+ *
+ * <p>It uses linear hashing with one bucket for every {@value #MEMBERS_PER_BUCKET} members, so the member count is its
+ * only state, and a change rewrites at most three buckets. A lookup must compare the name at each position found.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+final class NameIndex {
+    private static final int MEMBERS_PER_BUCKET = 128;
+
+    private static final ThreadLocal<MessageDigest> SHA_256 = ThreadLocal.withInitial(() -> {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError("every JDK has SHA-256", e);
+        }
+    });
+
+    private final DocumentRows rows;
+    private final long id;
+    private long members;
+
+    NameIndex(DocumentRows rows, long id, long members) {
+        this.rows = rows;
+        this.id = id;
+        this.members = members;
+    }
+
+    static InvalidJsonException duplicateName() {
+        return new InvalidJsonException("an object of a large document has the same name twice");
+    }
+
+    private static ByteBuffer digest(byte[] text, int from, int to) {
+        MessageDigest digest = SHA_256.get();
+        digest.update(text, from, to - from);
+        return ByteBuffer.wrap(digest.digest());
+    }
+
+    /** Returns the entry for a quoted name and a position. */
+    static long entry(JsonValue name, long position) {
+        return entry(digest(name.bytes(), name.from(), name.to()).getLong(), Math.toIntExact(position));
+    }
+
+    private static long entry(long digest, int position) {
+        return (digest & -1L << Integer.SIZE) | position;
+    }
+
+    private static int hash(long entry) {
+        return (int) (entry >>> Integer.SIZE);
+    }
+
+    int buckets() {
+        return (int) ((Math.max(members, 1) - 1) / MEMBERS_PER_BUCKET + 1);
+    }
+
+    int bucketOf(long entry) {
+        int mask = 2 * Integer.highestOneBit(buckets()) - 1;
+        int bucket = hash(entry) & mask;
+        return bucket < buckets() ? bucket : bucket & (mask >> 1);
+    }
+
+    /** Returns the positions of the members that may have the name. */
+    int[] candidates(JsonValue name) {
+        long wanted = entry(name, 0);
+        return Arrays.stream(read(bucketOf(wanted)))
+                .filter(entry -> hash(entry) == hash(wanted))
+                .mapToInt(entry -> (int) entry)
+                .toArray();
+    }
+
+    /** Adds a member at the end. */
+    void add(JsonValue name) {
+        int added = buckets();
+        long entry = entry(name, members++);
+        if (buckets() > added) {
+            int source = added - Integer.highestOneBit(added);
+            long[] entries = read(source);
+            for (int bucket : new int[] {source, added}) {
+                write(
+                        bucket,
+                        Arrays.stream(entries)
+                                .filter(each -> bucketOf(each) == bucket)
+                                .toArray());
+            }
+        }
+        append(bucketOf(entry), entry);
+    }
+
+    /** Removes the member at a position, and moves the last one there. */
+    void remove(JsonValue name, long position, JsonValue lastName) {
+        delete(entry(name, position));
+        if (position < members - 1) {
+            delete(entry(lastName, members - 1));
+            long moved = entry(lastName, position);
+            append(bucketOf(moved), moved);
+        }
+        int last = buckets() - 1;
+        members--;
+        if (buckets() == last) {
+            append(last - Integer.highestOneBit(last), read(last));
+            rows.bucket(id, last, null);
+        }
+    }
+
+    /** Deletes all buckets. */
+    void drop() {
+        for (int bucket = 0; bucket < buckets(); bucket++) {
+            rows.bucket(id, bucket, null);
+        }
+    }
+
+    private void delete(long entry) {
+        int bucket = bucketOf(entry);
+        write(bucket, Arrays.stream(read(bucket)).filter(each -> each != entry).toArray());
+    }
+
+    private void append(int bucket, long... added) {
+        long[] known = read(bucket);
+        long[] all = Arrays.copyOf(known, known.length + added.length);
+        System.arraycopy(added, 0, all, known.length, added.length);
+        write(bucket, all);
+    }
+
+    long[] read(int bucket) {
+        byte[] row = rows.bucket(id, bucket);
+        long[] entries = new long[row.length / Long.BYTES];
+        ByteBuffer.wrap(row).asLongBuffer().get(entries);
+        return entries;
+    }
+
+    private void write(int bucket, long[] entries) {
+        ByteBuffer row = ByteBuffer.allocate(entries.length * Long.BYTES);
+        row.asLongBuffer().put(entries);
+        rows.bucket(id, bucket, row.array());
+    }
+
+    /** Collects the names of a new object. It keeps 128 bits of each digest, which tell all names apart. */
+    static final class Builder {
+        private long[] digests = new long[8];
+        private int count;
+
+        void add(byte[] text, int from, int to) {
+            if (2 * count == digests.length) {
+                digests = Arrays.copyOf(digests, 4 * count);
+            }
+            digest(text, from, to).asLongBuffer().get(digests, 2 * count++, 2);
+        }
+
+        /** Returns the entries of the index, or throws if two names are equal. */
+        long[] entries() {
+            long[] entries = new long[count];
+            Arrays.setAll(entries, position -> entry(digests[2 * position], position));
+            Arrays.sort(entries);
+            for (int i = 1; i < count; i++) {
+                for (int earlier = i - 1; earlier >= 0 && hash(entries[earlier]) == hash(entries[i]); earlier--) {
+                    int one = 2 * (int) entries[earlier];
+                    int other = 2 * (int) entries[i];
+                    if (Arrays.equals(digests, one, one + 2, digests, other, other + 2)) {
+                        throw duplicateName();
+                    }
+                }
+            }
+            return entries;
+        }
+    }
+
+    /** Writes each bucket of a new index once. */
+    void create(long[] entries) {
+        int[] sizes = new int[buckets()];
+        for (long entry : entries) {
+            sizes[bucketOf(entry)]++;
+        }
+        ByteBuffer[] buckets = new ByteBuffer[sizes.length];
+        Arrays.setAll(buckets, bucket -> ByteBuffer.allocate(sizes[bucket] * Long.BYTES));
+        for (long entry : entries) {
+            buckets[bucketOf(entry)].putLong(entry);
+        }
+        for (int bucket = 0; bucket < buckets.length; bucket++) {
+            rows.bucket(id, bucket, buckets[bucket].array());
+        }
+    }
+}

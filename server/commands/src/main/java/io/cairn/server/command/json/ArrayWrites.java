@@ -1,0 +1,124 @@
+package io.cairn.server.command.json;
+
+import io.cairn.engine.types.json.JsonValue;
+import io.cairn.engine.types.json.JsonValue.Kind;
+import io.cairn.engine.types.json.TextParser.Parsed;
+import io.cairn.server.command.Call;
+import io.cairn.server.command.CommandException;
+import io.cairn.server.command.Reply;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The commands that add elements to arrays or remove some.
+ *
+ * <p><i>Immutable.</i>
+ */
+final class ArrayWrites {
+    private static final String NOT_AN_ARRAY = " or not an array";
+
+    private ArrayWrites() {}
+
+    /** JSON.ARRAPPEND key path value [value ...]. */
+    static Reply arrappend(JsonCall json) {
+        return insert(json, 3, length -> length, "json.arrappend");
+    }
+
+    /** JSON.ARRINSERT key path index value [value ...]. */
+    static Reply arrinsert(JsonCall json) {
+        long index = json.call.integer(3);
+        return insert(json, 4, length -> index < 0 ? length + index : index, "json.arrinsert");
+    }
+
+    private static Reply insert(JsonCall json, int firstValue, LongUnaryOperator positionOfLength, String event) {
+        Update update = Update.existing(json);
+        JsonPath path = json.path(2);
+        List<Parsed> parsed = new ArrayList<>();
+        for (int at = firstValue; at < json.call.count(); at++) {
+            parsed.add(json.value(at));
+        }
+        List<JsonValue> values = parsed.stream().map(Parsed::value).toList();
+        int depth = parsed.stream().mapToInt(Parsed::depth).max().orElse(0);
+        long bytes = values.stream().mapToLong(JsonValue::length).sum();
+        json.work.reserve(2 * bytes); // They are copied into a leaf, which is then split.
+        List<@Nullable Reply> results = update.each(path, ArrayWrites::isArray, match -> {
+            long length = update.document.count(match.value());
+            long position = positionOfLength.applyAsLong(length);
+            if (position < 0 || position > length) {
+                throw new CommandException("ERR index out of bounds");
+            }
+            json.work.limitDepth(match.path().length + 1L + depth);
+            json.work.spend(bytes / Work.BYTES_PER_STEP);
+            update.edit().splice(match.path(), position, position, values);
+            return Reply.integer(length + values.size());
+        });
+        update.finish(event);
+        return Update.reply(path, results, NOT_AN_ARRAY);
+    }
+
+    /** JSON.ARRPOP key [FORMAT format] [path [index]]. */
+    static Reply arrpop(JsonCall json) {
+        Call call = json.call;
+        boolean hasFormat = call.count() > 3 && call.is(2, "format") && Format.isOne(call, 3);
+        Format format = hasFormat ? Format.parse(json, 3) : Format.STRING;
+        int pathIndex = hasFormat ? 4 : 2;
+        json.requireAtMost(pathIndex + 2, "json.arrpop");
+        JsonPath path = json.path(pathIndex);
+        long index = call.count() > pathIndex + 1 ? call.integer(pathIndex + 1) : -1;
+        Update update = Update.existing(json);
+        JsonReplies replies = new JsonReplies(update.document, json.work);
+        List<@Nullable Reply> results = update.each(path, ArrayWrites::isArray, match -> {
+            long length = update.document.count(match.value());
+            if (length == 0) {
+                return Reply.NULL;
+            }
+            long position = clamp(index, length);
+            JsonValue element = Objects.requireNonNull(update.document.item(match.value(), position))
+                    .value();
+            Reply popped = replies.formatted(element, format);
+            update.edit().splice(match.path(), position, position + 1, List.of());
+            return popped;
+        });
+        if (update.finish("json.arrpop") && hasFormat) { // A Redis replica would reject FORMAT.
+            List<byte[]> effect = new ArrayList<>(Arrays.asList(call.args()));
+            effect.subList(2, 4).clear();
+            call.propagate(effect.toArray(byte[][]::new));
+        }
+        return format == Format.STRING ? Update.reply(path, results, NOT_AN_ARRAY) : Update.all(results);
+    }
+
+    /** JSON.ARRTRIM key path start stop. The stop is inclusive. */
+    static Reply arrtrim(JsonCall json) {
+        long start = json.call.integer(3);
+        long stop = json.call.integer(4);
+        Update update = Update.existing(json);
+        JsonPath path = json.path(2);
+        List<@Nullable Reply> results = update.each(path, ArrayWrites::isArray, match -> {
+            long length = update.document.count(match.value());
+            long first = start >= length ? length : clamp(start, length);
+            long end = Math.max(first, Math.min(length, clamp(stop, length) + 1));
+            if (first == end) {
+                update.edit().replace(match.path(), JsonValue.of("[]"));
+            } else {
+                update.edit().splice(match.path(), end, length, List.of());
+                update.edit().splice(match.path(), 0, first, List.of());
+            }
+            return Reply.integer(end - first);
+        });
+        update.finish("json.arrtrim");
+        return Update.reply(path, results, NOT_AN_ARRAY);
+    }
+
+    /** Returns the position for an index that counts from the end if it is negative, moved into the array. */
+    static long clamp(long index, long length) {
+        return Math.max(0, index < 0 ? length + index : Math.min(index, length - 1));
+    }
+
+    private static boolean isArray(JsonValue value) {
+        return value.kind() == Kind.ARRAY;
+    }
+}

@@ -1,0 +1,120 @@
+package io.cairn.server.command.json;
+
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The regular expression of a filter. It is searched for in linear time, and an invalid one matches nothing.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+final class Regex {
+    /** The largest expression of a client, with its counted repetitions written out. RE2/J has no such limit. */
+    static final int MAX_SIZE = 4096;
+
+    private static final int COMPILE_STEPS = 32;
+    private static final int MAX_COUNT = 1000;
+    private static final long SATURATED = Integer.MAX_VALUE;
+
+    private final String source;
+    private final long size;
+    private final @Nullable Pattern pattern;
+
+    Regex(String source, Work work) {
+        this.source = source;
+        this.size = size(source);
+        work.limit(size, MAX_SIZE, "ERR the regular expression is too large");
+        work.search(size * COMPILE_STEPS);
+        this.pattern = compile(source);
+    }
+
+    private static @Nullable Pattern compile(String source) {
+        try {
+            return Pattern.compile(source);
+        } catch (PatternSyntaxException invalid) {
+            return null;
+        }
+    }
+
+    boolean hasSource(String other) {
+        return source.equals(other);
+    }
+
+    boolean isFoundIn(byte[] utf8, Work work) {
+        work.search(1 + utf8.length * (size / 4 + 1));
+        return pattern != null && pattern.matcher(utf8).find();
+    }
+
+    /** Returns an upper bound on the length of an expression whose counted repetitions are written out. */
+    static long size(String source) {
+        Deque<Long> outer = new ArrayDeque<>();
+        long size = 0; // Of the current group so far.
+        long last = 0; // Of the part that a repetition would apply to.
+        for (int at = 0; at < source.length(); at++) {
+            char c = source.charAt(at);
+            int count = c == '{' ? count(source, at) : -1;
+            if (count >= 0) {
+                size = Math.min(SATURATED, size + last * count);
+                last = Math.min(SATURATED, last * (count + 1));
+            } else if (c == '(') {
+                outer.push(size);
+                size = 1;
+            } else if (c == ')' && !outer.isEmpty()) {
+                // A group that only sets flags is no operand, so a repetition after it applies to the part before it.
+                last = Math.max(size, last);
+                size = Math.min(SATURATED, size + outer.pop());
+            } else {
+                int end = endOfAtom(source, at);
+                last = isFlag(source, at) || source.startsWith("\\Q\\E", at) ? Math.max(last, 1) : 1;
+                size = Math.min(SATURATED, size + end - at);
+                at = end - 1;
+            }
+            at = count >= 0 ? source.indexOf('}', at) : at;
+        }
+        return size + outer.stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** Returns whether the character may belong to a group such as {@code (?i)}, or is a repetition operator. */
+    private static boolean isFlag(String source, int at) {
+        return "?*+imsU-".indexOf(source.charAt(at)) >= 0;
+    }
+
+    /** Returns the larger bound of the repetition that starts at a brace, less one, or -1 if it is none. */
+    private static int count(String source, int brace) {
+        int largest = 0;
+        int number = 0;
+        for (int at = brace + 1; at < source.length(); at++) {
+            char c = source.charAt(at);
+            if (c == '}') {
+                return Math.max(0, largest - 1);
+            }
+            if (c != ',' && (c < '0' || c > '9')) {
+                break;
+            }
+            number = c == ',' ? 0 : Math.min(MAX_COUNT, 10 * number + c - '0');
+            largest = Math.max(largest, number);
+        }
+        return -1;
+    }
+
+    /** Skips one character, an escape, quoted text or a character class, in which parentheses have no meaning. */
+    private static int endOfAtom(String source, int from) {
+        if (source.startsWith("\\Q", from)) {
+            int end = source.indexOf("\\E", from + 2);
+            return end < 0 ? source.length() : end + 2;
+        }
+        if (source.charAt(from) != '[') {
+            return from + (source.charAt(from) == '\\' ? 2 : 1);
+        }
+        int first = from + (source.startsWith("[^", from) ? 2 : 1);
+        int at = first;
+        while (at < source.length() && at - from <= MAX_SIZE && (source.charAt(at) != ']' || at == first)) {
+            int named = source.startsWith("[:", at) ? source.indexOf(":]", at) : -1;
+            at = named >= 0 ? named + 2 : at + (source.charAt(at) == '\\' ? 2 : 1);
+        }
+        return at + 1;
+    }
+}

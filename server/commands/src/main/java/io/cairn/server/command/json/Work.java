@@ -1,0 +1,93 @@
+package io.cairn.server.command.json;
+
+import io.cairn.engine.keyspace.batch.BatchNeeds;
+import io.cairn.engine.keyspace.batch.HeapReservation;
+import io.cairn.server.command.Call;
+import io.cairn.server.command.CommandException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The CPU time and heap that one JSON command uses, and the limits on them.
+ *
+ * <p>A <em>step</em> is about the time to visit one value or to scan {@value #BYTES_PER_STEP} bytes. A command leaves
+ * the event loop after a few milliseconds' worth. The steps of path evaluation are also limited, in proportion to the
+ * documents, because descents, unions and filters multiply. No limit applies to a replayed command.
+ *
+ * <p><i>Confined to the batch's thread.</i>
+ */
+final class Work {
+    static final int BYTES_PER_STEP = 16;
+
+    /** The deepest nesting of a document that a client may create. */
+    static final int MAX_DEPTH = 128;
+
+    /** The deepest nesting that is read recursively. Only another server can have created a deeper document. */
+    private static final int MAX_RECURSION = 512;
+
+    private static final long BASE_STEPS = 1 << 24;
+    private static final long STEPS_PER_DOCUMENT_BYTE = 16;
+    private static final int STEPS_PER_ROW = 8;
+
+    private final Call call;
+    private long steps;
+    private long stepsLeft = BASE_STEPS;
+    private @Nullable HeapReservation heap;
+
+    Work(Call call) {
+        this.call = call;
+    }
+
+    /** Returns whether the command has already succeeded on a primary. */
+    boolean isReplayed() {
+        return call.caller() == null || call.batch().mode().isStreaming();
+    }
+
+    /** Throws an error with the given text if a client's command exceeds a limit. */
+    void limit(long amount, long max, String error) {
+        if (amount > max && !isReplayed()) {
+            throw new CommandException(error);
+        }
+    }
+
+    void limitDepth(long depth) {
+        limit(depth, MAX_DEPTH, "ERR recursion limit exceeded");
+    }
+
+    void limitRecursion(int depth) {
+        limit(depth, MAX_RECURSION, "ERR recursion limit exceeded");
+    }
+
+    /** Raises the limit for a document of the given length. */
+    void allowFor(long documentBytes) {
+        stepsLeft += STEPS_PER_DOCUMENT_BYTE * documentBytes;
+    }
+
+    /** Counts steps of path evaluation. */
+    void search(long count) {
+        stepsLeft -= count;
+        limit(-stepsLeft, 0, "ERR the path needs too much work for a document of this size");
+        spend(count);
+    }
+
+    /** Counts steps that the size of the request or of the reply bounds. */
+    void spend(long count) {
+        steps += count;
+        if (steps > (long) BatchNeeds.ROWS_ON_LOOP_MAX * STEPS_PER_ROW) {
+            call.batch().needs().expectRows(steps / STEPS_PER_ROW + 1);
+        }
+    }
+
+    /** Reserves heap until the command ends. */
+    void reserve(long bytes) {
+        if (heap == null) {
+            heap = temporaryHeap();
+        }
+        heap.addNew(bytes);
+        spend(bytes / BYTES_PER_STEP);
+    }
+
+    /** Starts a reservation that the caller releases. */
+    HeapReservation temporaryHeap() {
+        return call.batch().needs().gather(0);
+    }
+}
