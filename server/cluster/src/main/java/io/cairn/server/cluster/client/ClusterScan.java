@@ -151,7 +151,7 @@ final class ClusterScan {
         long dueMillis = MetaRow.expireAtMillis(row);
         return glob.matches(key)
                 && (dueMillis == MetaRow.NO_EXPIRY || dueMillis > batch.nowMillis())
-                && (type == null || MetaRow.type(row).typeName().equals(type));
+                && (type == null || MetaRow.type(row).typeName().equalsIgnoreCase(type));
     }
 
     private static Reply reply(String cursor, List<Reply> found) {

@@ -80,7 +80,7 @@ final class Iteration {
         boolean matches(CommandBatch batch, byte[] key, byte[] row) {
             return (all || glob.matches(key))
                     && isAlive(batch, row)
-                    && (type == null || MetaRow.type(row).typeName().equals(type));
+                    && (type == null || MetaRow.type(row).typeName().equalsIgnoreCase(type));
         }
     }
 
