@@ -107,7 +107,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is serving repeated full resyncs: {{ $labels.reason }}"
-          description: "For too_old, raise wal-retention-bytes. Otherwise see the IDs and offsets in the INFO field psync_last_refused."
+          description: "For too_old, raise wal-retention-bytes, or start the replica from cairn backup restore --as-replica. Otherwise see the IDs and offsets in the INFO field psync_last_refused."
 
       - alert: CairnIsSlow
         expr: >

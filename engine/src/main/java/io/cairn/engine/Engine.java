@@ -32,6 +32,7 @@ import io.cairn.wal.WalIdentity;
 import io.cairn.wal.time.Clock;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -268,6 +269,11 @@ public final class Engine implements Closeable {
     /** Returns whether this node is a replica, or was one when it last ran. */
     public boolean isReplica() {
         return active.isReplica();
+    }
+
+    /** Returns whether the data was restored as that of a replica, and has been neither promoted nor replaced since. */
+    public boolean isStandby() {
+        return isReplica() && Files.exists(data.standby(active.generation().name()));
     }
 
     /**

@@ -62,6 +62,7 @@ public final class Replication {
     private final ApplyThrottle throttle = new ApplyThrottle();
     private volatile @Nullable ReplicaLink link;
     private volatile @Nullable TailFetch fetch;
+    private volatile boolean isStandby;
 
     /**
      * Sets up replication for an engine. The node is a primary until {@link #follow} is called.
@@ -234,6 +235,20 @@ public final class Replication {
         link = new ReplicaLink(host, port, false, context, voter, feeds::dropAll);
     }
 
+    /** Leaves a starting node a replica without a primary, until it follows one or is promoted. */
+    public void standBy() {
+        LOG.info(
+                "this node was restored as a replica and waits for CLUSTER REPLICATE id={} offset={}",
+                engine.identity().id(),
+                engine.offset());
+        isStandby = true;
+    }
+
+    /** Whether this node is in the state that {@link #standBy} enters. */
+    public boolean isStandby() {
+        return isStandby;
+    }
+
     /** Resumes replication after a restart. It does not force a full resync, so an unappliable stream stays halted. */
     public void resume(String host, int port) {
         begin(host, port, false, ReplicaLink::resume);
@@ -404,6 +419,7 @@ public final class Replication {
     }
 
     private void stopLink() {
+        isStandby = false;
         TailFetch fetching = fetch;
         fetch = null;
         if (fetching != null) {

@@ -11,6 +11,7 @@ import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -109,6 +110,9 @@ public final class ActiveGeneration {
     private void recordCurrent(Generation current, boolean asReplica) {
         context.steps().at(Step.BEFORE_CURRENT);
         try {
+            if (!asReplica) {
+                Files.deleteIfExists(data.standby(current.name()));
+            }
             data.current(current.name(), asReplica ? DataDirectory.Stage.REPLICA : DataDirectory.Stage.PRIMARY);
         } catch (IOException e) {
             throw new StorageException("CURRENT could not be written", e);

@@ -111,11 +111,12 @@ public final class Checkpoint implements Closeable {
      * the others are verified whenever they are opened.
      *
      * @param name the name that the file has in the checkpoint
+     * @param isDirect whether to bypass the page cache
      * @throws io.cairn.engine.rows.CorruptStoreException if the file is corrupt
      */
-    public static void verify(Path file, String name) throws IOException {
+    public static void verify(Path file, String name, boolean isDirect) throws IOException {
         if (name.endsWith(".sst") || name.endsWith(".blob")) {
-            FileChecksums.verify(file, name);
+            FileChecksums.verify(file, name, isDirect);
         }
     }
 

@@ -41,6 +41,7 @@ import org.slf4j.LoggerFactory;
  *   gen-000007/image     or the rows of the memory engine at a WAL offset, see {@link Image}
  *   gen-000007/wal/      the WAL
  *   gen-000007/rollback/ earlier checkpoints, see {@link RollbackPoints}
+ *   gen-000007/standby   exists from a restore as a replica until the first promotion
  *   gen-000007/wal.new/  a WAL that is about to replace wal/; wal.old/ is the replaced one
  *   gen-000008/          a new generation that is being filled, see {@link Staging}
  *   cut-off/             writes discarded by a rollback, see {@link LostWrites}
@@ -243,6 +244,11 @@ public final class DataDirectory implements Closeable {
 
     public Path store(String generation) {
         return root.resolve(generation).resolve("store");
+    }
+
+    /** Returns the empty file that marks a generation which was restored as a replica. */
+    public Path standby(String generation) {
+        return generation(generation).resolve("standby");
     }
 
     public Path generation(String name) {

@@ -380,6 +380,9 @@ public final class Staging implements Closeable {
         Wal created = Generation.openWal(
                 data, options, name, at.offset(), at.streamDb(), at.identity().id());
         wal = created;
+        if (at.identity().previousId() != null) {
+            created.identity(at.identity());
+        }
         created.sync();
     }
 
@@ -401,11 +404,23 @@ public final class Staging implements Closeable {
 
     /** Makes the {@linkplain #openRows rows} the current generation of a primary, and deletes the previous one. */
     public void publish() throws IOException {
+        Files.deleteIfExists(data.standby(name)); // an earlier attempt may have restored a replica
+        publish(DataDirectory.Stage.PRIMARY);
+    }
+
+    /** Like {@link #publish()}, for a replica that does not know its primary yet. */
+    public void publishAsStandby() throws IOException {
+        LocalFiles.write(data.standby(name), new byte[0]);
+        publish(DataDirectory.Stage.REPLICA);
+    }
+
+    private void publish(DataDirectory.Stage stage) throws IOException {
         Objects.requireNonNull(store, "the rows are not open").flush();
         createWal();
         closeFiles();
         phase = Phase.PUBLISHED;
-        data.current(name, DataDirectory.Stage.PRIMARY);
+        LocalFiles.sync(directory());
+        data.current(name, stage);
         data.deleteLeftovers(name);
     }
 

@@ -156,7 +156,7 @@ final class ScrubbedFiles {
         }
         Path file = data.store(generation.name()).resolve(name);
         long bytes = Files.size(file);
-        Checkpoint.verify(file, name);
+        Checkpoint.verify(file, name, true);
         return bytes;
     }
 

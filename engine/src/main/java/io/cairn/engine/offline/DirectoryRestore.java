@@ -6,6 +6,7 @@ import io.cairn.engine.directory.ResumeNote;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.maintenance.Collector;
@@ -206,6 +207,12 @@ public final class DirectoryRestore implements Closeable {
     /** Opens the row store and returns its applied state, which advances as commands are executed. */
     public AppliedState rows() throws IOException {
         Keyspace keyspace = staging.openRows();
+        // A resumed replay must remember the commands that an earlier attempt has skipped.
+        Path diverged = staging.directory().resolve(Divergence.FILE);
+        if (left != Leftover.ROWS) {
+            Files.deleteIfExists(diverged);
+        }
+        keyspace.divergence(new Divergence(diverged));
         context.keyspace(keyspace);
         staging.record(ResumeNote.Kind.RESTORE, RUNNING, what);
         return keyspace.state();
@@ -266,6 +273,7 @@ public final class DirectoryRestore implements Closeable {
 
     /** Completes the data directory under a new replication ID and returns the number of keys. */
     public long finish() throws IOException {
+        Files.deleteIfExists(staging.directory().resolve(Divergence.FILE)); // the new history starts with this data
         collect();
         Keyspace keyspace = context.keyspace();
         AppliedState state = keyspace.state();
@@ -275,6 +283,30 @@ public final class DirectoryRestore implements Closeable {
         keyspace.flush();
         staging.publish();
         return state.allKeys();
+    }
+
+    /**
+     * Completes the data directory as that of a replica, which continues the restored history, and returns the number of
+     * keys.
+     *
+     * @param history the replication IDs under which the applied offset is valid
+     */
+    public long finishAsReplica(WalIdentity history) throws IOException {
+        collect();
+        Keyspace keyspace = context.keyspace();
+        keyspace.identity(history);
+        keyspace.flush();
+        staging.publishAsStandby();
+        return keyspace.state().allKeys();
+    }
+
+    /** Deletes the files of an interrupted restore, if the directory has one, so that a server can start on it. */
+    public static void discardUnfinished(EngineOptions options) throws IOException {
+        if (earlierAttempt(DataDirectory.unlocked(options.directory())) != null) {
+            try (DirectoryRestore restore = open(options, "")) {
+                restore.discard();
+            }
+        }
     }
 
     /** Deletes everything that the restore has written. */

@@ -44,6 +44,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReplicaFeeds {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFeeds.class);
+    private static final String TOO_OLD_REMEDY =
+            "to avoid a full resync raise wal-retention-bytes or start the replica from cairn backup restore --as-replica";
     private static final byte[] PING = "PING".getBytes(StandardCharsets.US_ASCII);
     private static final byte[][] GETACK = getAck("*");
 
@@ -312,7 +314,14 @@ public final class ReplicaFeeds {
                 && resync.reason() != Resync.Reason.RESUMED) {
             lastRefused = "replica=" + feed.name() + ",reason="
                     + resync.reason().code() + ",id=" + id + ",offset=" + offset + ",own_id="
-                    + identity.id() + ",own_offset=" + wal.end();
+                    + identity.id() + ",own_offset=" + wal.end()
+                    + (resync.reason() == Resync.Reason.TOO_OLD ? ",remedy=" + TOO_OLD_REMEDY : "");
+        }
+        if (resync.reason() == Resync.Reason.TOO_OLD) {
+            LOG.warn(
+                    "the replica's offset has left the WAL replica={} reason=too_old remedy=\"{}\"",
+                    feed.name(),
+                    TOO_OLD_REMEDY);
         }
     }
 

@@ -285,7 +285,13 @@ class ManualIT {
             examples.run("cairn server --dir /var/tmp/drill --port 6390 --archive-dir /backup/cairn");
             assertArchiveRefuses(6390);
         });
-        examples.before("claim -p", () -> Files.move(directory.resolve("backup/cairn"), directory.resolve("gone")));
+        examples.before("claim -p", () -> {
+            String link = "redis-cli -p 6381 info replication";
+            awaitText("master_link_status:up", () -> examples.run(link));
+            assertEquals("0", Await.field(examples.run(link), "link_full_resyncs"));
+            examples.stop(6381);
+            Files.move(directory.resolve("backup/cairn"), directory.resolve("gone"));
+        });
         examples.before("cairn backup follow", () -> {
             assertEquals("\"boots\"\n", examples.run("redis-cli get cart:7"));
             examples.run("cairn backup flush");

@@ -22,11 +22,15 @@ public final class FileChecksums {
      * @throws CorruptStoreException if the file is corrupt or missing
      */
     public static void verify(Path file) throws IOException {
-        verify(file, file.toString());
+        verify(file, file.toString(), true);
     }
 
-    /** Like {@link #verify(Path)}, for a copy of the file that has the given name in its store. */
-    public static void verify(Path file, String name) throws IOException {
+    /**
+     * Like {@link #verify(Path)}, for a copy of the file that has the given name in its store.
+     *
+     * @param isDirect whether an SST file is read from the disk even if it is in the page cache
+     */
+    public static void verify(Path file, String name, boolean isDirect) throws IOException {
         if (!Files.exists(file)) {
             throw new CorruptStoreException("the file is missing");
         }
@@ -35,7 +39,7 @@ public final class FileChecksums {
             return;
         }
         try {
-            verifyTable(file);
+            verifyTable(file, isDirect);
         } catch (RocksDBException e) {
             if (RocksFailures.of("verify " + file, e) instanceof CorruptStoreException) {
                 throw new CorruptStoreException(String.valueOf(e.getMessage()), e);
@@ -44,22 +48,16 @@ public final class FileChecksums {
         }
     }
 
-    private static void verifyTable(Path file) throws RocksDBException {
-        try {
-            verifyTable(file, true);
-        } catch (RocksDBException e) {
-            if (!String.valueOf(e.getMessage()).contains("Invalid argument")) {
-                throw e;
-            }
-            verifyTable(file, false); // the file system has no direct I/O
-        }
-    }
-
     private static void verifyTable(Path file, boolean isDirect) throws RocksDBException {
         try (Options options = new Options().setUseDirectReads(isDirect);
                 SstFileReader reader = new SstFileReader(options)) {
             reader.open(file.toString());
             reader.verifyChecksum();
+        } catch (RocksDBException e) {
+            if (!isDirect || !String.valueOf(e.getMessage()).contains("Invalid argument")) {
+                throw e;
+            }
+            verifyTable(file, false); // the file system has no direct I/O
         }
     }
 }

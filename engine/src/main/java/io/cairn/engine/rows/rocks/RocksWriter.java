@@ -243,7 +243,7 @@ public final class RocksWriter implements AutoCloseable {
         }
         Path file = directory.resolve(name);
         try {
-            FileChecksums.verify(file, name);
+            FileChecksums.verify(file, name, true);
             return true;
         } catch (CorruptStoreException e) {
             if (Files.exists(file)) { // otherwise a compaction has replaced it

@@ -245,7 +245,7 @@ final class ClusterJoin {
         }
         // A new node must not take the role from a primary that has replicas.
         return members.stream()
-                .filter(member -> member.myself().isPrimary())
+                .filter(member -> member.myself().isPrimary() && !member.isStandby())
                 .min(Comparator.comparing(member -> members.stream()
                         .noneMatch(other -> member.id().equals(other.myself().primaryId()))))
                 .orElseThrow(() -> new Pending("a primary in the shard of " + shard.get(0)));

@@ -53,8 +53,13 @@ record NodeView(Address address, ClusterNode myself, List<ClusterNode> known, In
         return find(other.id()) != null;
     }
 
+    /** Whether the node was restored as a replica and has no primary yet. Its data is only a copy, and does not count. */
+    boolean isStandby() {
+        return info.has("repl_standby");
+    }
+
     boolean hasKeys() {
-        return info.values().keySet().stream().anyMatch(name -> name.matches("db[0-9]+"));
+        return !isStandby() && info.values().keySet().stream().anyMatch(name -> name.matches("db[0-9]+"));
     }
 
     boolean hasSlots() {
@@ -68,7 +73,7 @@ record NodeView(Address address, ClusterNode myself, List<ClusterNode> known, In
 
     /** Whether the node's WAL continues earlier data, as after a restore, even of a backup without keys. */
     boolean hasHistory() {
-        return info.number("repl_backlog_first_byte_offset") > 1;
+        return !isStandby() && info.number("repl_backlog_first_byte_offset") > 1;
     }
 
     /** Whether the node has keys, or a history that may have left function libraries. */

@@ -7,6 +7,7 @@ import io.cairn.server.tool.ToolException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -53,24 +54,52 @@ public final class Peers {
 
     /** Waits for the peers, and returns why this node must not start from a backup, or null if it may. */
     public @Nullable String objection(Console console) throws IOException, InterruptedException {
-        Path file = layoutFile;
-        Address node = self;
-        if (file == null && node == null) {
-            return null;
+        if (layoutFile != null || self != null) {
+            rounds.repeat(console, () -> objection = survey(layout(), Objects.requireNonNull(self)));
         }
-        if (file == null || node == null) {
-            throw new ParameterException(spec.commandLine(), "--layout and --node need each other");
-        }
-        login.timeout(Rounds.REPLY_MILLIS);
-        rounds.repeat(console, () -> objection = survey(file, node));
         return objection;
     }
 
-    private @Nullable String survey(Path file, Address node) throws IOException {
-        Layout layout = Layout.read(file);
-        if (!layout.nodes().contains(node)) {
-            throw new ToolException(file + " does not list " + node, "check the address");
+    /** Returns the host of the primary that this node would replicate from, or null if no such peer answers. */
+    public @Nullable String primaryHost() throws IOException {
+        List<Address> others = layout().shardOf(Objects.requireNonNull(self)).stream()
+                .filter(peer -> !peer.equals(self))
+                .toList();
+        Survey<InfoFields> survey = new Survey<>(others, this::ask);
+        Address primary = null;
+        long latest = -1;
+        for (Address peer : others.stream().filter(survey::hasAnswered).toList()) {
+            InfoFields info = survey.of(peer);
+            boolean isPrimary = info.text("role").equals("master") && !info.has("repl_standby");
+            if (isPrimary
+                    && isMember(info)
+                    && info.number("master_repl_offset") > 0
+                    && info.number("repl_epoch") > latest) {
+                primary = peer;
+                latest = info.number("repl_epoch");
+            }
         }
+        return primary == null ? null : primary.host();
+    }
+
+    private Layout layout() throws IOException {
+        if (layoutFile == null || self == null) {
+            throw new ParameterException(
+                    spec.commandLine(), "--layout and --node need each other, and --as-replica needs both");
+        }
+        login.timeout(Rounds.REPLY_MILLIS);
+        Layout layout = Layout.read(layoutFile);
+        if (!layout.nodes().contains(self)) {
+            throw new ToolException(layoutFile + " does not list " + self, "check the address");
+        }
+        return layout;
+    }
+
+    private static boolean isMember(InfoFields info) {
+        return info.number("repl_epoch") > 0 || info.number("cluster_known_nodes") > 1;
+    }
+
+    private @Nullable String survey(Layout layout, Address node) throws IOException {
         List<Address> shard = layout.shardOf(node);
         if (!shard.get(0).equals(node)) {
             return "this node is not the first one of its shard";
@@ -80,7 +109,7 @@ public final class Peers {
         Survey<InfoFields> survey = new Survey<>(peers, this::ask);
         for (Address peer : peers.stream().filter(survey::hasAnswered).toList()) {
             InfoFields info = survey.of(peer);
-            if (info.number("repl_epoch") > 0 || info.number("cluster_known_nodes") > 1) {
+            if (isMember(info)) {
                 return peer + " belongs to a group or a cluster";
             }
             if (shard.contains(peer) && info.number("master_repl_offset") > 0) {

@@ -3,6 +3,7 @@ package io.cairn.server.backup;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
 import io.cairn.server.backup.archive.Archive;
@@ -63,6 +64,7 @@ final class CheckpointCopy {
         }
         // A full resync may replace the store during the backup, and the new store reuses file names.
         Corruption corruption = engine.keyspace().corruption();
+        Divergence divergence = engine.keyspace().divergence();
         try (Checkpoint checkpoint = engine.checkpoint()) {
             long now = engine.clock().wallMillis();
             long recordMillis = wal.millisAt(checkpoint.state().offset());
@@ -83,7 +85,7 @@ final class CheckpointCopy {
                         state.hasSlots(),
                         version,
                         checkpoint.keys(),
-                        copy(checkpoint, destination, corruption));
+                        copy(files(checkpoint, divergence), destination, corruption));
                 destination.requireStored(base);
                 Path manifest = workDir.resolve("manifest");
                 DurableFiles.write(manifest, base.text());
@@ -110,10 +112,27 @@ final class CheckpointCopy {
         }
     }
 
-    private List<Manifest.RowFile> copy(Checkpoint checkpoint, Destination destination, Corruption corruption)
+    /**
+     * The record of a divergence is archived as a data file, which earlier releases restore without effect. It no longer
+     * matters once the node has written under an ID of its own.
+     */
+    private List<Path> files(Checkpoint checkpoint, Divergence divergence) throws IOException {
+        List<Path> files = new ArrayList<>(checkpoint.files());
+        Divergence.First first = divergence.first();
+        AppliedState state = checkpoint.state();
+        if (first != null
+                && (engine.isReplica() || state.offset() <= state.identity().previousEnd())) {
+            files.add(Files.writeString(
+                    workDir.resolve(Divergence.FILE),
+                    first.offset() + " " + first.command() + " " + first.reason() + "\n"));
+        }
+        return files;
+    }
+
+    private List<Manifest.RowFile> copy(List<Path> sources, Destination destination, Corruption corruption)
             throws IOException {
         List<Manifest.RowFile> files = new ArrayList<>();
-        for (Path file : checkpoint.files()) {
+        for (Path file : sources) {
             Manifest.RowFile rows = new Manifest.RowFile(
                     String.valueOf(file.getFileName()),
                     Checksums.of(ArchiveFile.local(file), this::read),
@@ -134,7 +153,7 @@ final class CheckpointCopy {
      */
     private void verify(Path file, Manifest.RowFile rows, Corruption corruption) throws IOException {
         try {
-            Checkpoint.verify(file, rows.name());
+            Checkpoint.verify(file, rows.name(), true);
         } catch (CorruptStoreException e) {
             corruption.report(rows.name(), String.valueOf(e.getMessage()));
             throw new IOException(

@@ -9,14 +9,16 @@ import io.cairn.server.cli.Cairn;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.JavaCommand;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that a killed restore resumes or restarts when it is run again, and that no server starts on its partial
@@ -35,8 +37,9 @@ final class InterruptedRestoreIT {
         Soundness.requireAll(path);
     }
 
-    @Test
-    void isCompletedByTheNextRun() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"--expired=as_it_was", "--as-replica"})
+    void isCompletedByTheNextRun(String mode) throws Exception {
         Archived archived = new Archived(path);
         try (ServerChild server = archived.start("--backup-interval", "0");
                 RespClient client = server.connect();
@@ -56,9 +59,10 @@ final class InterruptedRestoreIT {
         }
         Path restored = path.resolve("restored");
         Path rows = restored.resolve("gen-000001/store");
-        killWhen(restored, () -> Files.exists(restored.resolve("LOADING")));
+        killWhen(restored, mode, () -> Files.exists(restored.resolve("LOADING")));
         killWhen(
                 restored,
+                mode,
                 () -> Files.exists(restored.resolve("LOADING"))
                         && Files.readString(restored.resolve("LOADING")).contains(" running")
                         && Files.exists(rows));
@@ -68,9 +72,18 @@ final class InterruptedRestoreIT {
         try (ServerChild server = archived.startPlain("restored")) {
             assertFalse(server.listened(), "a server starts with what is not whole");
         }
-        ToolRun run = ToolRun.of("restore", archived.archive(), restored);
+        ToolRun run = ToolRun.of("restore", archived.archive(), restored, mode);
         assertEquals(0, run.status(), run.toString());
         assertTrue(run.messages().contains("resuming an interrupted restore"), run.messages());
+        if (mode.equals("--as-replica")) {
+            try (ServerChild primary = archived.start();
+                    RunningServer replica = RunningServer.start(
+                            "--dir", restored.toString(), "--replicaof", "127.0.0.1 " + primary.port());
+                    RespClient client = new RespClient(replica.port())) {
+                Await.awaitInfo(client, "master_link_status:up");
+                Await.awaitInfo(client, "link_full_resyncs:0");
+            }
+        }
         try (ServerChild server = archived.startPlain("restored");
                 RespClient client = server.connect()) {
             for (int i = 0; i < 10; i++) {
@@ -79,11 +92,12 @@ final class InterruptedRestoreIT {
         }
     }
 
-    private void killWhen(Path restored, Await.Condition condition) throws IOException, InterruptedException {
+    private void killWhen(Path restored, String mode, Await.Condition condition)
+            throws IOException, InterruptedException {
         Process process = new ProcessBuilder(JavaCommand.of(
                         List.of(),
                         Cairn.class.getName(),
-                        List.of("backup", "restore", path.resolve("archive").toString(), restored.toString())))
+                        List.of("backup", "restore", path.resolve("archive").toString(), restored.toString(), mode)))
                 .redirectErrorStream(true)
                 .redirectOutput(path.resolve("restore.log").toFile())
                 .start();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeySlot;
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
@@ -24,6 +25,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the creation of shards from restored nodes, and {@code cairn backup seed}. */
 class RestoredShardIT {
@@ -209,6 +212,96 @@ class RestoredShardIT {
         Path foreign = Files.createDirectory(directory.resolve("foreign"));
         Files.writeString(foreign.resolve("notes"), "");
         CommandRun.of("backup", "seed", archive, foreign).exited(1).assertOneLine("is not empty");
+    }
+
+    private CommandRun seedReplica(Path archive, Path data, Path layout, String node) {
+        return CommandRun.of("backup", "seed", archive, data, "--as-replica", "--layout", layout, "--node", node)
+                .exited(0);
+    }
+
+    /** Without min-replicas-to-ack, nothing but its role keeps the new node from deleting the expired key. */
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "1"})
+    void aSeededReplicaTakesNoSlotsAndJoinsWithAPartialResync(String acks) throws IOException {
+        List<String> all = new ArrayList<>(nodes.start(2, "--min-replicas-to-ack", acks));
+        cluster("create", all).exited(0);
+        String primary = all.get(0);
+        call(primary, "DEBUG", "SET-ACTIVE-EXPIRE", 0);
+        call(primary, "SET", LOW, "old");
+        call(primary, "SET", HIGH, "expired", "PX", 1);
+        CommandRun.of("backup", "take", directory.resolve("127"), "-p", Nodes.port(primary))
+                .exited(0);
+        call(primary, "SET", LOW, "new");
+        String fullResyncs = Await.field(call(primary, "INFO", "stats"), "sync_full");
+
+        Path data = directory.resolve("data");
+        String self = "127.0.0.1:" + FreePort.find();
+        Path layout = layout("%s %s %s", self, all.get(1), primary);
+        assertTrue(seedReplica(directory.resolve("{primary}"), data, layout, self)
+                .out()
+                .startsWith("2 keys of "));
+        assertTrue(seedReplica(directory.resolve("{primary}"), data, layout, self)
+                .out()
+                .contains("is a data directory already"));
+        String node = nodes.start(1, "--min-replicas-to-ack", acks, "--dir", data.toString())
+                .get(0);
+        assertTrue(call(node, "INFO").contains("repl_standby:1"));
+        try (RespClient client = new RespClient(Nodes.port(node))) {
+            assertTrue(client.text("CLUSTER", "INFO").contains("cluster_slots_assigned:0"));
+            String refusal = String.valueOf(client.call("CLUSTER", "ADDSLOTS", 1));
+            assertTrue(refusal.contains("restored as a replica"), refusal);
+            assertTrue(String.valueOf(client.call("FLUSHALL")).contains("READONLY"));
+        }
+
+        all.add(node);
+        join(layout("%s %s %s", all.toArray()), node).exited(0);
+        Await.awaitInSync(() -> call(primary, "INFO", "replication"), () -> call(node, "INFO", "replication"));
+        assertEquals(fullResyncs, Await.field(call(primary, "INFO", "stats"), "sync_full"));
+        if (acks.equals("1")) {
+            awaitText("quorum_members:3", () -> call(primary, "INFO", "replication"));
+        }
+        nodes.promote(node);
+        assertEquals("new", call(node, "GET", LOW));
+        assertFalse(Files.exists(data.resolve("gen-000001/standby")));
+    }
+
+    @Test
+    void aResetEmptiesANodeThatWasRestoredAsAReplica() throws IOException {
+        Path data = directory.resolve("data");
+        CommandRun.of("backup", "restore", backup(LOW), data, "--as-replica").exited(0);
+        String node = nodes.start(1, "--dir", data.toString()).get(0);
+        call(node, "CLUSTER", "RESET");
+        Await.await(
+                "the keys are deleted", () -> !call(node, "INFO", "keyspace").contains("db0"));
+        try (RespClient client = new RespClient(Nodes.port(node))) {
+            awaitText("OK", () -> String.valueOf(client.call("CLUSTER", "ADDSLOTS", 1)));
+        }
+    }
+
+    @Test
+    void aReplicaThatCannotBeSeededStartsEmpty() throws IOException {
+        List<String> formed = List.of(empty(), empty());
+        cluster("create", formed).exited(0);
+        call(formed.get(0), "SET", LOW, "value");
+        Path archive = backup(LOW);
+        try (Stream<Path> files = Files.list(archive.resolve("rows"))) {
+            Path unreadable = files.findFirst().orElseThrow();
+            Files.delete(unreadable);
+            Files.createDirectory(unreadable);
+        }
+        Path data = directory.resolve("data");
+        String self = "127.0.0.1:" + FreePort.find();
+        Map<String, String> reasons =
+                Map.of(formed.get(0), "will start with a full resync", formed.get(1), "no running primary");
+        for (Map.Entry<String, String> reason : reasons.entrySet()) {
+            CommandRun.of("backup", "restore", archive, data, "--as-replica").exited(1);
+            assertTrue(Files.exists(data.resolve("LOADING")));
+            CommandRun run = seedReplica(archive, data, layout("%s %s", self, reason.getKey()), self);
+            assertTrue(run.out().contains(reason.getValue()), run::toString);
+            try (Stream<Path> left = Files.list(data)) {
+                assertEquals(List.of(), left.toList());
+            }
+        }
     }
 
     @Test

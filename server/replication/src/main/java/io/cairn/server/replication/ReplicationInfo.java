@@ -96,6 +96,9 @@ final class ReplicationInfo {
             fields.add("diverged_command", differs.command());
             fields.add("diverged_reason", differs.reason());
         }
+        if (replication.isStandby()) {
+            fields.add("repl_standby", 1);
+        }
         replicas(fields);
         WalIdentity identity = engine.identity();
         String previous = identity.previousId();

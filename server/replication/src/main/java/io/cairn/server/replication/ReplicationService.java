@@ -138,10 +138,17 @@ public final class ReplicationService implements AutoCloseable {
         replication.open();
     }
 
-    /** Starts replicating from the configured primary. If there is none, a former replica is promoted. */
+    /**
+     * Starts replicating from the configured primary. If there is none, a former replica is promoted, except for a
+     * cluster node that was restored as a replica: it cannot be given its primary before it runs.
+     */
     public void start() {
         if (!withPrimary(replication::resume)) {
-            replication.promote();
+            if (cluster.get() != null && engine.isStandby()) {
+                replication.standBy();
+            } else {
+                replication.promote();
+            }
         }
         network.repeat(
                 counters.activity, () -> replication.isActive() || failover.state() != Failover.State.NONE, () -> {

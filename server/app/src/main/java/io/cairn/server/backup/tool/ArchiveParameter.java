@@ -16,6 +16,10 @@ final class ArchiveParameter {
     @Parameters(index = "0", paramLabel = "ARCHIVE", description = "The archive: " + FORMS)
     private String location = "";
 
+    String location() {
+        return location;
+    }
+
     Archive open() throws IOException {
         return Archive.open(location);
     }

@@ -1,6 +1,8 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.offline.DirectoryRestore;
+import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.archive.Moments;
 import io.cairn.server.backup.restore.Expiring;
@@ -46,6 +48,12 @@ final class Restoration {
                             + " from now) or kept (they become persistent)")
     private Expiring expiring = Expiring.AS_IT_WAS;
 
+    @Option(
+            names = "--as-replica",
+            description =
+                    "Keep the replication ID and offset, so that a server on DIR continues from the primary with a partial resync")
+    private boolean isReplica;
+
     @Mixin
     private DataOptions data = new DataOptions();
 
@@ -53,14 +61,39 @@ final class Restoration {
         return directory;
     }
 
-    /** Restores, and prints the result. */
-    void run(Console console, Clock clock, boolean printsJson) throws IOException {
+    boolean isReplica() {
+        return isReplica;
+    }
+
+    String location() {
+        return archive.location();
+    }
+
+    /** Refuses options that contradict each other. */
+    void check() {
+        if (isReplica && expiring != Expiring.AS_IT_WAS) {
+            throw new IllegalArgumentException("--as-replica cannot be combined with --expired "
+                    + expiring.name().toLowerCase(Locale.ROOT)
+                    + ", which changes the data: a replica must have the TTLs of its primary");
+        }
+    }
+
+    void discardUnfinished() throws IOException {
+        DirectoryRestore.discardUnfinished(new EngineSettings(data.of(directory)).options());
+    }
+
+    /** Restores from the archive at a location, and prints the result. */
+    void run(String location, Console console, Clock clock, boolean printsJson) throws IOException {
         Target wanted = target.target(console, clock);
         Restorer.Result result;
         try (ProgressDisplay progress = new ProgressDisplay(console)) {
-            Restorer restorer = new Restorer(archive.open(), clock, progress);
+            Restorer restorer = new Restorer(Archive.open(location), clock, progress);
             result = Threads.call(
-                    "restore", Worker.STACK_BYTES, () -> restorer.restore(wanted, this::options, expiring));
+                    "restore",
+                    Worker.STACK_BYTES,
+                    () -> isReplica
+                            ? restorer.restoreAsReplica(wanted, this::options)
+                            : restorer.restore(wanted, this::options, expiring));
         }
         if (printsJson) {
             console.json(new Report(
@@ -69,6 +102,9 @@ final class Restoration {
             console.line(
                     "%,d keys of %s in %s, offset %d",
                     result.keys(), Moments.text(result.momentMillis()), directory, result.offset());
+        }
+        if (isReplica) {
+            console.say("start the server with replicaof; in a cluster, add it with cairn join or CLUSTER REPLICATE");
         }
         if (result.expired() > 0) {
             console.say(

@@ -17,7 +17,8 @@ import picocli.CommandLine.Mixin;
         sortOptions = false)
 @Examples({
     "cairn backup restore s3://backups/cairn /var/lib/restored",
-    "cairn backup restore /backup/cairn /var/lib/restored --until 'yesterday 12:00'"
+    "cairn backup restore /backup/cairn /var/lib/restored --until 'yesterday 12:00'",
+    "cairn backup restore /backup/cairn /var/lib/replica --as-replica"
 })
 final class RestoreCommand implements Callable<Integer> {
     private final Console console;
@@ -36,7 +37,8 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        restoration.run(console, clock, json.isSet());
+        restoration.check();
+        restoration.run(restoration.location(), console, clock, json.isSet());
         return 0;
     }
 }

@@ -2,6 +2,7 @@ package io.cairn.server.backup.tool;
 
 import io.cairn.engine.offline.DirectoryInUseException;
 import io.cairn.engine.offline.DirectoryRestore;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.server.join.Peers;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
@@ -17,7 +18,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "seed",
         description = {
-            "Restores the first node of a new shard, and otherwise does nothing.",
+            "Restores the first node of a new shard, or a new replica, and otherwise does nothing.",
             "An orchestrator runs it before every start of every node."
         },
         footer = {
@@ -26,6 +27,10 @@ import picocli.CommandLine.Mixin;
                     + " another node of the shard has data, or any node is in a group or a cluster. A node whose"
                     + " volume was replaced therefore gets its data from its peers. It waits for peers that do not"
                     + " answer.",
+            "",
+            "With --as-replica, it restores a node whose shard has a running primary. In ARCHIVE, {primary} stands for the"
+                    + " first label of that primary's host name. It waits for nobody. If the restore fails, it"
+                    + " empties DIR again and succeeds, so that the node starts with a full resync.",
             "",
             "See docs/kubernetes.md."
         },
@@ -48,24 +53,48 @@ final class SeedCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        String objection = objection();
-        if (objection == null) {
-            restoration.run(console, clock, false);
+        restoration.check();
+        String objection;
+        if (hasData()) {
+            objection = restoration.directory() + " is a data directory already";
+        } else if (restoration.isReplica()) {
+            objection = seedReplica();
         } else {
+            objection = peers.objection(console);
+            if (objection == null) {
+                restoration.run(restoration.location(), console, clock, false);
+            }
+        }
+        if (objection != null) {
             console.line("not restoring: %s", objection);
         }
         return 0;
     }
 
     /** Other files than those of a server fail the restore, or the server would start without the backup. */
-    private @Nullable String objection() throws IOException, InterruptedException {
+    private boolean hasData() throws IOException {
         try {
             DirectoryRestore.requireFree(restoration.directory());
+            return false;
         } catch (DirectoryInUseException e) {
-            if (Files.exists(restoration.directory().resolve("CURRENT"))) {
-                return restoration.directory() + " is a data directory already";
-            }
+            return Files.exists(restoration.directory().resolve("CURRENT"));
         }
-        return peers.objection(console);
+    }
+
+    /** Returns why it has not restored, or null. The primary has all data, so a failure must not keep the node down. */
+    private @Nullable String seedReplica() throws IOException {
+        String objection = "the shard has no running primary";
+        try {
+            String host = peers.primaryHost();
+            if (host != null) {
+                restoration.run(
+                        restoration.location().replace("{primary}", host.split("[.]", 2)[0]), console, clock, false);
+                return null;
+            }
+        } catch (IOException | StorageException e) {
+            objection = e.getMessage() + "; the node will start with a full resync";
+        }
+        restoration.discardUnfinished();
+        return objection;
     }
 }

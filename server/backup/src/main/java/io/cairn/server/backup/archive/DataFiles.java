@@ -75,9 +75,10 @@ public final class DataFiles {
         }
     }
 
+    /** The file has just been read or written, so this is served from the page cache. */
     private void verifyBlocks(Manifest.RowFile file, Path local) throws IOException {
         try {
-            Checkpoint.verify(local, file.name());
+            Checkpoint.verify(local, file.name(), false);
         } catch (CorruptStoreException e) {
             throw new CorruptBackupException(
                     archive.rows(file),

@@ -1,5 +1,6 @@
 package io.cairn.server.backup.archive;
 
+import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.backup.storage.Checksums;
 import io.cairn.wal.WalIdentity;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param slots whether it was taken from a cluster node
  * @param version the Cairn version that took it
  * @param keys the number of keys, including expired ones that were not deleted yet
- * @param files its data files
+ * @param files its data files, and the {@link Divergence#FILE} of a replica that has diverged
  */
 public record Manifest(
         int format,
@@ -95,6 +96,11 @@ public record Manifest(
     /** The earliest time at which the data is known to have been as in this backup. */
     public long sinceMillis() {
         return recordMillis == 0 ? takenMillis : recordMillis;
+    }
+
+    /** Whether it was taken from a replica whose data was known to differ from that of its primary. */
+    public boolean hasDiverged() {
+        return files.stream().anyMatch(file -> file.name().equals(Divergence.FILE));
     }
 
     /** The total length of its files. */

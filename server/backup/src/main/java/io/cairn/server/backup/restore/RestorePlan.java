@@ -4,7 +4,9 @@ import io.cairn.server.backup.archive.ChainLink;
 import io.cairn.server.backup.archive.LogPart;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.archive.Timeline;
+import io.cairn.wal.WalIdentity;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The base backup and the WAL that lead to a {@link Target}, as chosen by {@link RestorePlanner}.
@@ -28,13 +30,20 @@ record RestorePlan(Timeline timeline, Manifest base, long position, long momentM
         return position - base.offset();
     }
 
+    /** The replication IDs under which the position is valid. */
+    WalIdentity identity() {
+        return lastPart().map(LogPart::identity).orElse(base.identity());
+    }
+
     /** Identifies the restored data, so that an interrupted restore is resumed only for the same target. */
     String id() {
-        String checksum = parts().stream()
+        return base.name() + "\n" + position + "\n"
+                + lastPart().map(LogPart::checksum).orElse(ChainLink.UNCHAINED);
+    }
+
+    private Optional<LogPart> lastPart() {
+        return parts().stream()
                 .filter(part -> part.from() < position && position <= part.to())
-                .map(LogPart::checksum)
-                .findFirst()
-                .orElse(ChainLink.UNCHAINED);
-        return base.name() + "\n" + position + "\n" + checksum;
+                .findFirst();
     }
 }

@@ -8,7 +8,6 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.engine.replay.CommandApplier;
-import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.replay.WalCommands;
 import io.cairn.engine.resp.ProtocolException;
@@ -24,6 +23,7 @@ import io.cairn.server.replay.FileCommands;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -35,6 +35,9 @@ import java.util.stream.Collectors;
  */
 public final class Restorer {
     private static final int COLLECT_INTERVAL_BYTES = 16 << 20;
+    private static final String AS_REPLICA = "replica";
+    private static final String OTHER_SOURCE =
+            "use a backup of the primary, or start the replica with an empty directory";
     private static final String NO_SPACE = "No space left on device"; // the operating system's message
 
     /** Receives progress reports. */
@@ -81,8 +84,39 @@ public final class Restorer {
      */
     public Result restore(Target target, Function<Manifest, EngineOptions> options, Expiring expiring)
             throws IOException {
+        return restore(target, options, expiring.toString(), (restore, plan) -> {
+            reportSkipped(restore.context().keyspace().divergence());
+            long expired = new Expiry(restore, expiring, plan.momentMillis(), clock.wallMillis()).apply();
+            return new Result(restore.finish(), plan.position(), plan.momentMillis(), expired);
+        });
+    }
+
+    /**
+     * Like {@link #restore}, but keeps the replication IDs and the offset, so that the directory can continue from the
+     * primary with a partial resync. It therefore changes no data, and refuses data that is known to differ.
+     */
+    public Result restoreAsReplica(Target target, Function<Manifest, EngineOptions> options) throws IOException {
+        return restore(target, options, AS_REPLICA, (restore, plan) -> {
+            Divergence.First first = restore.context().keyspace().divergence().first();
+            if (first != null) {
+                restore.discard();
+                throw new IOException("command " + first.command() + " after offset " + first.offset() + " failed ("
+                        + first.reason() + "), so the replica would differ from its primary: " + OTHER_SOURCE);
+            }
+            return new Result(restore.finishAsReplica(plan.identity()), plan.position(), plan.momentMillis(), 0);
+        });
+    }
+
+    /** Completes a directory whose WAL has been replayed. */
+    private interface Completion {
+        Result complete(DirectoryRestore restore, RestorePlan plan) throws IOException;
+    }
+
+    /** @param mode an interrupted replay is resumed only in the same mode */
+    private Result restore(Target target, Function<Manifest, EngineOptions> options, String mode, Completion completion)
+            throws IOException {
         try {
-            return planAndRestore(target, options, expiring);
+            return planAndRestore(target, options, mode, completion);
         } catch (CorruptBackupException e) {
             throw new IOException(
                     e.getMessage() + "; replace it from a copy of the archive, or choose a --base or target that does"
@@ -91,20 +125,26 @@ public final class Restorer {
         }
     }
 
-    private Result planAndRestore(Target target, Function<Manifest, EngineOptions> options, Expiring expiring)
+    private Result planAndRestore(
+            Target target, Function<Manifest, EngineOptions> options, String mode, Completion completion)
             throws IOException {
         RestorePlan plan = RestorePlanner.plan(Catalog.read(archive), target, clock.wallMillis());
         Manifest base = plan.base();
+        if (mode.equals(AS_REPLICA) && base.hasDiverged()) {
+            throw new IOException("base backup " + base.name()
+                    + " was taken from a replica that had diverged from its primary: " + OTHER_SOURCE);
+        }
         EngineOptions into = options.apply(base);
         DirectoryRestore.requireFree(into.directory());
         requireSpace(base, into.directory());
         plan.notes().forEach(listener::say);
         listener.say("restoring base backup " + base.name() + " and " + plan.logBytes() + " bytes of log, up to offset "
                 + plan.position());
-        String what = archive.storage().canonical() + "\n" + plan.id() + "\n" + expiring + "\n";
+        String what = archive.storage().canonical() + "\n" + plan.id() + "\n" + mode + "\n";
         try (DirectoryRestore restore = DirectoryRestore.open(into, what)) {
             try {
-                return restore(restore, plan, expiring);
+                fill(restore, plan);
+                return completion.complete(restore, plan);
             } catch (CorruptBackupException e) {
                 restore.discard();
                 throw e;
@@ -138,26 +178,23 @@ public final class Restorer {
         }
     }
 
-    private Result restore(DirectoryRestore restore, RestorePlan plan, Expiring expiring) throws IOException {
+    private void fill(DirectoryRestore restore, RestorePlan plan) throws IOException {
         if (restore.left() != DirectoryRestore.Leftover.NOTHING) {
             listener.say("resuming an interrupted restore");
         }
         if (restore.left() != DirectoryRestore.Leftover.ROWS) {
             copy(plan.base(), restore);
         }
-        AppliedState state = restore.rows();
-        CommandExecutor executor = FileCommands.ofLog();
-        CommittableBatch batch = new CommittableBatch(restore.context(), true);
-        run(restore, plan, batch, executor);
-        reportSkipped(restore.context().keyspace().divergence());
-        long offset = state.offset();
-        long expired = new Expiry(restore, batch, executor, expiring, plan.momentMillis(), clock.wallMillis()).apply();
-        return new Result(restore.finish(), offset, plan.momentMillis(), expired);
+        restore.rows();
+        run(restore, plan);
     }
 
     /** Keeps each file of an earlier attempt that has the right contents, even if that had another target. */
     private void copy(Manifest base, DirectoryRestore restore) throws IOException {
-        restore.retainFiles(base.files().stream().map(Manifest.RowFile::name).collect(Collectors.toSet()));
+        List<Manifest.RowFile> stored = base.files().stream()
+                .filter(file -> !file.name().equals(Divergence.FILE))
+                .toList();
+        restore.retainFiles(stored.stream().map(Manifest.RowFile::name).collect(Collectors.toSet()));
         DataFiles files = new DataFiles(archive);
         Path targetDir = restore.directory();
         try (Prefetcher<Manifest.RowFile, Long> copies = new Prefetcher<>(
@@ -172,11 +209,10 @@ public final class Restorer {
         }
     }
 
-    private void run(DirectoryRestore restore, RestorePlan plan, CommittableBatch batch, CommandExecutor executor)
-            throws IOException {
+    private void run(DirectoryRestore restore, RestorePlan plan) throws IOException {
         AppliedState state = restore.context().keyspace().state();
         long from = state.offset();
-        CommandApplier applier = new CommandApplier(batch, executor, (offset, isSynced) -> {}, from, state.streamDb());
+        CommandApplier applier = applier(restore, from, state.streamDb());
         long now = 0;
         ArchivedLog log = new ArchivedLog(plan.parts(), from, plan.position());
         try (WalCommands commands = new WalCommands(log)) {
@@ -200,12 +236,22 @@ public final class Restorer {
         }
     }
 
+    private static CommandApplier applier(DirectoryRestore restore, long from, int db) {
+        return new CommandApplier(
+                new CommittableBatch(restore.context(), true),
+                FileCommands.ofLog(),
+                (offset, isSynced) -> {},
+                from,
+                db);
+    }
+
     /** Like a replica, a restore skips the commands of a followed server that fail here. */
     private void reportSkipped(Divergence divergence) {
         Divergence.First first = divergence.first();
         if (first != null) {
-            listener.say(divergence.errors() + " commands of the WAL failed and were skipped; the first is "
-                    + first.command() + " after offset " + first.offset() + ": " + first.reason());
+            listener.say(
+                    Math.max(1, divergence.errors()) + " commands of the WAL failed and were skipped; the first is "
+                            + first.command() + " after offset " + first.offset() + ": " + first.reason());
         }
     }
 
@@ -231,19 +277,13 @@ public final class Restorer {
         private long position;
         private long expired;
 
-        Expiry(
-                DirectoryRestore restore,
-                CommittableBatch batch,
-                CommandExecutor executor,
-                Expiring expiring,
-                long momentMillis,
-                long nowMillis) {
+        Expiry(DirectoryRestore restore, Expiring expiring, long momentMillis, long nowMillis) {
             this.restore = restore;
             this.expiring = expiring;
             this.moment = momentMillis;
             this.now = nowMillis;
             this.position = restore.context().keyspace().state().offset();
-            this.applier = new CommandApplier(batch, executor, (offset, isSynced) -> {}, position, 0);
+            this.applier = applier(restore, position, 0);
         }
 
         /** Returns the number of keys and fields that have expired since the restored time. */

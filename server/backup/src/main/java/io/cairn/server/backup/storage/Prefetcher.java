@@ -11,8 +11,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
 /**
- * Applies a reader to a list of items, and returns the results in order. For remote storage it works on several items
- * ahead, on threads named {@code prefetch}, to hide the latency of requests. An error is thrown when its item is reached.
+ * Applies a reader to a list of items, and returns the results in order. It can work on several items ahead, on
+ * threads named {@code prefetch}, to hide the latency of requests or to use more processors. An error is thrown when its item is reached.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -31,10 +31,10 @@ public final class Prefetcher<T, R> implements AutoCloseable {
     private final boolean isParallel;
     private final Deque<Job<R>> jobs = new ArrayDeque<>();
 
-    public Prefetcher(List<T> items, boolean isRemote, Reader<T, R> reader) {
+    public Prefetcher(List<T> items, boolean readsAhead, Reader<T, R> reader) {
         this.items = items.iterator();
         this.reader = reader;
-        this.isParallel = isRemote && items.size() > 1;
+        this.isParallel = readsAhead && items.size() > 1;
     }
 
     public boolean hasNext() {

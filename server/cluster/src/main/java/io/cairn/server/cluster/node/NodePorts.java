@@ -54,6 +54,9 @@ public interface NodePorts {
      */
     boolean isLoading();
 
+    /** Returns whether the data was restored as that of a replica, and this node has not been given a primary yet. */
+    boolean isStandby();
+
     /** Returns the local keyspace, for reading. */
     SlotData slots();
 

@@ -97,7 +97,9 @@ final class Operator {
         require(primary != myself, "Can't replicate myself");
         require(!primary.isReplica(), "I can only replicate a master, not a replica.");
         require(
-                myself.isReplica() || (myself.slots.isEmpty() && ports.slots().isEmpty()),
+                myself.isReplica()
+                        || ports.isStandby()
+                        || (myself.slots.isEmpty() && ports.slots().isEmpty()),
                 "To set a master the node must be empty and without assigned slots.");
         if (myself.primary() != primary) {
             manualFailover.end();
@@ -143,11 +145,11 @@ final class Operator {
      */
     void reset(boolean hard) {
         KnownNode myself = nodes.myself();
+        boolean wasReplica = myself.isReplica() || ports.isStandby();
         require(
-                myself.isReplica() || ports.slots().isEmpty(),
+                wasReplica || ports.slots().isEmpty(),
                 "CLUSTER RESET can't be called with master nodes containing keys");
         manualFailover.end();
-        boolean wasReplica = myself.isReplica();
         nodes.others().forEach(nodes::remove);
         nodes.ownAll(myself, null);
         nodes.importing.clear();
@@ -193,6 +195,7 @@ final class Operator {
     }
 
     void addSlots(BitSet slots) {
+        requireNoStandby();
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             require(nodes.owner(slot) == null, "Slot " + slot + " is already busy");
             requireDropped(slot);
@@ -237,6 +240,14 @@ final class Operator {
 
     private void requirePrimary() {
         require(nodes.myself().isPrimary(), "Please use SETSLOT only with masters.");
+        requireNoStandby();
+    }
+
+    /** A standby has outdated keys, and cannot write. */
+    private void requireNoStandby() {
+        require(
+                !ports.isStandby(),
+                "This node was restored as a replica: run CLUSTER REPLICATE, or CLUSTER RESET to delete its keys");
     }
 
     private KnownNode target(String id, String refusal) {
@@ -412,7 +423,7 @@ final class Operator {
      * nodes' slots that contain keys as importing.
      */
     void adoptKeys() {
-        if (!nodes.myself().isPrimary() || ports.slots().isEmpty()) {
+        if (!nodes.myself().isPrimary() || ports.isStandby() || ports.slots().isEmpty()) {
             return;
         }
         for (int slot = 0; slot < Topology.SLOTS; slot++) {

@@ -313,6 +313,11 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     @Override
+    public boolean isStandby() {
+        return replication.get().isStandby();
+    }
+
+    @Override
     public SlotData slots() {
         return slots;
     }

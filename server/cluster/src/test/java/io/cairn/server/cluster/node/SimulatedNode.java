@@ -469,6 +469,11 @@ final class SimulatedNode implements NodePorts {
     }
 
     @Override
+    public boolean isStandby() {
+        return false;
+    }
+
+    @Override
     public SlotData slots() {
         return new SlotData() {
             @Override

@@ -5,6 +5,7 @@ import static io.cairn.server.backup.tool.RestoreChecks.restoredKeys;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -47,6 +48,8 @@ final class FormerArchiveIT {
         Path archive = directory.resolve("archive");
         assertVerifiesAsOneTimeline(archive);
         assertEquals("b c d hash", restoredKeys(archive));
+        Path copy = directory.resolve("replica");
+        ToolRun.succeed("restore", archive, copy, "--as-replica");
         assertEquals("a b hash", restoredKeys(archive, "--before", "SET c"));
         try (RunningServer server = RunningServer.start(
                         "--dir", directory.resolve("data").toString(), directive, value, "--backup-interval", "0");
@@ -55,6 +58,13 @@ final class FormerArchiveIT {
             awaitArchived(client);
             assertVerifiesAsOneTimeline(archive);
             assertEquals("b c d hash pending upgraded", restoredKeys(archive));
+            try (RunningServer replica =
+                            RunningServer.start("--dir", copy.toString(), "--replicaof", "127.0.0.1 " + server.port());
+                    RespClient reader = new RespClient(replica.port())) {
+                Await.awaitInSync(client, reader);
+                assertEquals(6L, reader.call("DBSIZE"));
+                assertEquals("0", Await.field(client.text("INFO", "stats"), "sync_full"));
+            }
             client.succeed("BACKUP");
             client.succeed("DEL", "b");
             awaitArchived(client);
