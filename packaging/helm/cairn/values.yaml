@@ -42,6 +42,8 @@ backup:
   url: ""
   # An existing Secret with environment variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and so on.
   secretName: ""
+  # Whether a pod with an empty volume restores the archive of its primary, and then needs only a partial resync.
+  seedReplicas: false
 
 # Starts a new release from backups. Nothing is restored once a node of the shard has data or any node is in a group.
 restore:

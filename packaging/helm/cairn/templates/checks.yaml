@@ -14,6 +14,9 @@
 {{- if and .Release.IsInstall $archives (ne (len $archives) (int .Values.shards)) }}
 {{- fail (printf "restore.archives needs one entry for each of the %d shards: an archive, or none for a shard that starts without data" (int .Values.shards)) }}
 {{- end }}
+{{- if and .Values.backup.seedReplicas (not .Values.backup.url) }}
+{{- fail "backup.seedReplicas needs backup.url" }}
+{{- end }}
 {{- range .Values.extraEnv }}
 {{- if has .name (list "CAIRN_JAVA_OPTS" "REDISCLI_AUTH" "SECOND_PASSWORD" "POD_NAME" "POD_IP") }}
 {{- fail (printf "extraEnv cannot set %s, which the chart sets: use javaOptions for JVM options, and auth for passwords" .name) }}

@@ -38,8 +38,12 @@ spec:
       serviceAccountName: {{ quote . }}
       {{- end }}
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
-      {{- if and (lt $index (len $archives)) (ne (index $archives $index) "none") }}
+      {{- $restores := and (lt $index (len $archives)) (ne (index $archives $index) "none") }}
+      {{- $seeds := and $isReplicated .Values.backup.seedReplicas }}
+      {{- if or $restores $seeds }}
       initContainers:
+      {{- end }}
+      {{- if $restores }}
         - name: restore
           {{- include "cairn.dataContainer" (list . (.Values.restore.secretName | default .Values.backup.secretName)) | nindent 10 }}
           command:
@@ -58,6 +62,21 @@ spec:
             - --timeout=0
             {{- include "cairn.tlsOptions" . | nindent 12 }}
             {{- end }}
+      {{- end }}
+      {{- if $seeds }}
+        - name: seed-replica
+          {{- include "cairn.dataContainer" (list . .Values.backup.secretName) | nindent 10 }}
+          command:
+            - cairn
+            - backup
+            - seed
+            - {{ printf "%s/{primary}" (trimSuffix "/" .Values.backup.url) | quote }}
+            - /data/cairn
+            - --as-replica
+            - --config=/etc/cairn/cairn.conf
+            - --layout=/etc/cairn/layout
+            - --node={{ $host }}:{{ .Values.ports.client }}
+            {{- include "cairn.tlsOptions" . | nindent 12 }}
       {{- end }}
       containers:
         - name: server

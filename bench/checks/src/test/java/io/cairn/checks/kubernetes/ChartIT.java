@@ -144,6 +144,7 @@ class ChartIT {
                 Release release = new Release(api, "restore", directory);
                 Writer writer = restore(release, s3, settings)) {
             awaitCluster(release, writer, shards);
+            seedReplica(release, writer, "cairn-shard0-2");
             Pod first = release.pod("cairn-shard0-0");
             assertEquals("value", Writer.text(writer.call(first, "GET", RESTORED_KEY)));
             assertEquals("OK", writer.call(first, "SET", RESTORED_KEY, "newer"));
@@ -151,7 +152,7 @@ class ChartIT {
             release.kill(first.name);
             release.deleteVolume(first.name);
             release.startAndStopPods();
-            Program init = release.pod(first.name).init();
+            Program init = release.pod(first.name).inits().get(0);
             assertTrue(init.toString().contains("belongs to a group or a cluster"), init::toString);
             release.awaitReady();
             writer.verify();
@@ -181,6 +182,7 @@ class ChartIT {
                 Release release = new Release(api, "all-" + mode, directory);
                 Writer writer = restore(release, s3, "mode=" + mode)) {
             if (!mode.equals("standalone")) {
+                seedReplica(release, writer, release.pods("server").get(2).name);
                 loseTwoVolumes(release, writer, true);
                 loseTwoVolumes(release, writer, false);
                 rollBackToFewerNodes(release, writer);
@@ -219,6 +221,9 @@ class ChartIT {
                 "auth.secretName=auth",
                 "restore.archives[0]=" + s3.url("former"),
                 "restore.secretName=s3",
+                "backup.url=" + s3.url("db"),
+                "backup.secretName=s3",
+                "backup.seedReplicas=true",
                 "extraEnv[0].name=AWS_ACCESS_KEY_ID",
                 "extraEnv[0].value=" + S3Server.ACCESS_KEY,
                 "extraVolumes[0].name=jvm",
@@ -229,10 +234,29 @@ class ChartIT {
         all.addAll(List.of(settings));
         release.apply(all.toArray(String[]::new));
         Pod first = release.pods("server").get(0);
-        for (Program container : List.of(first.init(), first.main())) {
+        for (Program container : List.of(first.inits().get(0), first.main())) {
             assertTrue(Files.readString(container.log()).contains("+PrintCommandLineFlags"), container::toString);
         }
         return new Writer(release, SocketFactory.getDefault(), PASSWORD);
+    }
+
+    /** Replaces the volume of a replica of the first pod, which must then get its data from the bucket. */
+    private static void seedReplica(Release release, Writer writer, String name) throws IOException {
+        Pod primary = release.pods("server").get(0);
+        Await.await("a base backup", () -> writer.call(primary, "BACKUP", "FLUSH") instanceof Long);
+        release.kill(name);
+        release.deleteVolume(name);
+        release.startAndStopPods();
+        release.awaitReady();
+        Pod replica = release.pod(name);
+        Program seed = replica.inits().get(1);
+        assertTrue(seed.toString().contains(" keys of "), seed::toString);
+        String info = Writer.text(writer.call(replica, "INFO", "replication"));
+        assertEquals("0", Await.field(info, "link_full_resyncs"), info);
+        for (String field : List.of("counting_replicas:2", "quorum_members:3", "quorum_changing:0")) {
+            Await.awaitText(field, () -> Writer.text(writer.call(primary, "INFO", "replication")));
+        }
+        writer.verify();
     }
 
     /** The replica fails first, so the survivor has every acknowledged write. */
@@ -309,6 +333,7 @@ class ChartIT {
             refuses(release, "/shards", "shards=0");
             refuses(release, "at least 2 * minReplicasToAck + 1", "auth.enabled=false", "minReplicasToAck=2");
             refuses(release, "one entry for each", "auth.enabled=false", "shards=2", "restore.archives[0]=none");
+            refuses(release, "needs backup.url", "auth.enabled=false", "backup.seedReplicas=true");
             refuses(release, "use javaOptions", "auth.enabled=false", "extraEnv[0].name=CAIRN_JAVA_OPTS");
 
             Program helm = release.attempt(

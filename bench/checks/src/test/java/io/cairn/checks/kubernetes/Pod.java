@@ -42,7 +42,7 @@ final class Pod {
     private final Path logs;
     private final Map<String, Path> volumes = new HashMap<>();
     private final Map<JsonObject, Program> containers = new LinkedHashMap<>();
-    private Program init;
+    private final List<Program> inits = new ArrayList<>();
 
     Pod(String name, String address, JsonObject template, RootFileSystem root, Sources sources, Path logs) {
         this.name = name;
@@ -53,30 +53,34 @@ final class Pod {
         this.logs = logs;
     }
 
-    /** Starts the init container, or the others if there is none. */
-    void start() throws IOException {
-        List<JsonObject> initContainers = objects(template, "spec.initContainers");
-        assertTrue(initContainers.size() <= 1);
-        for (JsonObject container : initContainers) {
-            init = run(container, command(container, "command"), text(container, "name"));
-        }
-        if (init == null) {
-            startContainers();
-        }
-    }
-
-    /** Starts the containers if the init container, which may wait for other pods, has ended. Returns whether they run. */
+    /**
+     * Starts the next init container or else the others, unless one is running, which may wait for other pods. Returns
+     * whether the containers run.
+     */
     boolean completeStart() throws IOException {
-        if (containers.isEmpty() && !init.isAlive()) {
-            assertEquals(0, init.awaitExit(), init::toString);
-            startContainers();
+        if (!containers.isEmpty() || inits.stream().anyMatch(Program::isAlive)) {
+            return !containers.isEmpty();
         }
-        return !containers.isEmpty();
+        for (Program init : inits) {
+            assertEquals(0, init.awaitExit(), init::toString);
+        }
+        List<JsonObject> declared = objects(template, "spec.initContainers");
+        if (inits.size() == declared.size()) {
+            startContainers();
+            return true;
+        }
+        JsonObject next = declared.get(inits.size());
+        inits.add(run(next, command(next, "command"), text(next, "name")));
+        return false;
     }
 
-    /** The init container, or null if there is none. */
-    Program init() {
-        return init;
+    void start() throws IOException {
+        completeStart();
+    }
+
+    /** The init containers that have been started. */
+    List<Program> inits() {
+        return inits;
     }
 
     private void startContainers() throws IOException {
@@ -211,7 +215,7 @@ final class Pod {
     }
 
     void kill() {
-        if (init != null) {
+        for (Program init : inits) {
             init.kill();
         }
         containers.values().forEach(Program::kill);
@@ -219,6 +223,6 @@ final class Pod {
 
     @Override
     public String toString() {
-        return name + " " + (containers.isEmpty() ? init : containers.values());
+        return name + " " + (containers.isEmpty() ? inits : containers.values());
     }
 }
