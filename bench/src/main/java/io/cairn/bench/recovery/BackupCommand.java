@@ -8,17 +8,21 @@ import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.Usage;
 import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
+import io.cairn.engine.entry.EntrySink;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -81,6 +85,9 @@ public final class BackupCommand implements Callable<Integer> {
             description = "Amount of WAL that a restore replays. Default: ${DEFAULT-VALUE}")
     private int megabytes;
 
+    @Option(names = "--replica", description = "Measure only how long a replica takes to start from a base backup")
+    private boolean measuresReplica;
+
     @Option(names = "--rounds", defaultValue = "3", description = "Rounds per measurement. Default: ${DEFAULT-VALUE}")
     private int rounds;
 
@@ -91,12 +98,17 @@ public final class BackupCommand implements Callable<Integer> {
 
     /** Runs the rounds. */
     @Override
-    public Integer call() throws IOException, InterruptedException {
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
         try (Scratch scratch = Scratch.create()) {
             Report report = new Report("Cairn: backups")
                     .fact("data", text("%,d keys of %d bytes", keys, size))
                     .fact("client", RedisBenchmark.version() + ", " + CLIENTS + " connections, SET")
                     .fact("rounds", rounds);
+            if (measuresReplica) {
+                report.table(newReplicas(scratch));
+                report.publish(out, spec.commandLine().getOut());
+                return 0;
+            }
             try (ServerProcess server = archiving("server", scratch.path().resolve("archive"), scratch)) {
                 server.start();
                 progress.status("loading " + keys + " keys");
@@ -345,6 +357,63 @@ public final class BackupCommand implements Callable<Integer> {
             replica.stop();
             Scratch.delete(copy);
             return seconds;
+        }
+    }
+
+    // ---- a replica from a base backup
+
+    /** The times include the startup of the tool and of the server. The replica has missed a few thousand writes. */
+    private ResultTable newReplicas(Scratch scratch) throws IOException, InterruptedException, ExecutionException {
+        ResultTable table = new ResultTable(
+                "A new replica from a base backup in a directory",
+                "files, MB",
+                "copy, s",
+                "restore, s",
+                "in sync, s",
+                "ratio to copy",
+                "primary CPU time, s");
+        String archive = scratch.path().resolve("archive").toString();
+        try (ServerProcess primary = Kind.CAIRN.server(scratch.directory("primary"))) {
+            primary.start();
+            progress.status("loading " + keys + " keys");
+            SnapshotFeed.load(this::writeKeys, primary);
+            progress.status("taking a base backup");
+            said(tool("take", archive, "-p", Integer.toString(primary.port())));
+            new KeyLoader(size, 2).load("127.0.0.1", primary.port(), 0, Math.min(keys, 10 * BATCH));
+            for (int round = 0; round < rounds; round++) {
+                FileCopy copy = FileCopy.measure(primary.directory(), scratch.directory("copy"));
+                Path data = scratch.directory("replica");
+                long cpuNanos = Usage.of(primary.pid()).cpuNanos();
+                long started = System.nanoTime();
+                said(tool("restore", archive, data.toString(), "--as-replica"));
+                double restored = secondsSince(started);
+                try (ServerProcess replica = Kind.CAIRN.server(data, "--replicaof", "127.0.0.1 " + primary.port())) {
+                    replica.start();
+                    new ReplicationPair(primary, replica).awaitSameOffset();
+                    double seconds = secondsSince(started);
+                    table.row(
+                            text("%,d", copy.bytes() / 1_000_000),
+                            text("%.1f", copy.seconds()),
+                            text("%.1f", restored),
+                            text("%.1f", seconds),
+                            text("%.2f", seconds / copy.seconds()),
+                            text("%.2f", (Usage.of(primary.pid()).cpuNanos() - cpuNanos) / 1e9));
+                }
+                Scratch.delete(data);
+            }
+            if (number(primary, "stats", "sync_full") > 0) {
+                throw new IOException("a replica needed a full resync, see " + primary.log());
+            }
+        }
+        return table;
+    }
+
+    private void writeKeys(EntrySink sink) throws IOException {
+        SplittableRandom random = new SplittableRandom(1);
+        for (int i = 0; i < keys; i++) {
+            byte[] value = new byte[size];
+            random.nextBytes(value);
+            sink.string(0, KeyLoader.name("key:", i).getBytes(StandardCharsets.US_ASCII), -1, value);
         }
     }
 

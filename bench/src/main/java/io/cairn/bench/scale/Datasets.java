@@ -5,6 +5,7 @@ import static io.cairn.server.command.TextBytes.ascii;
 import io.cairn.bench.process.Program;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.recovery.SnapshotFeed;
 import io.cairn.bench.report.ProgressOutput;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,7 +37,7 @@ record Datasets(Path root, Scratch scratch, ProgressOutput progress) {
         try (ServerProcess server = loader.server(loading, 0)) {
             server.start();
             if (product.isCairn()) {
-                SnapshotFeed.load(dataset, server);
+                SnapshotFeed.load(dataset::writeTo, server);
             } else {
                 dataset.sendTo(server);
                 try (Jedis client = server.client()) {

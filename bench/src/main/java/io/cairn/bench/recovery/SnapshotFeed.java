@@ -1,8 +1,9 @@
-package io.cairn.bench.scale;
+package io.cairn.bench.recovery;
 
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.bench.process.ServerProcess;
+import io.cairn.engine.entry.EntrySink;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOutput;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
@@ -26,15 +27,20 @@ import redis.clients.jedis.Jedis;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class SnapshotFeed {
+public final class SnapshotFeed {
     private static final int TIMEOUT_MILLIS = 60_000;
     private static final String REPLICATION_ID = "5".repeat(40);
     private static final String END_MARK = "e".repeat(40);
 
+    /** The source of the keys. */
+    public interface Keys {
+        void writeTo(EntrySink sink) throws IOException;
+    }
+
     private SnapshotFeed() {}
 
     /** Replaces the data of a server, which is a primary again afterwards. */
-    static void load(Dataset dataset, ServerProcess server) throws IOException, InterruptedException {
+    public static void load(Keys keys, ServerProcess server) throws IOException, InterruptedException {
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             listener.setSoTimeout(TIMEOUT_MILLIS);
             try (Jedis client = server.client()) {
@@ -46,7 +52,7 @@ final class SnapshotFeed {
                 handshake(replica, out);
                 RdbWriter writer = new RdbWriter(RdbOutput.to(out), RdbWriteOptions.STREAM.withChecksum(false));
                 writer.header(new RdbHeader(0, 0, null));
-                dataset.writeTo(writer);
+                keys.writeTo(writer);
                 writer.finish();
                 out.write(ascii(END_MARK));
                 while (!"up".equals(server.info("replication", "master_link_status"))) {
