@@ -146,9 +146,9 @@ public interface RowStore extends RowView, RowSink {
      */
     RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random);
 
-    /** Whether a read returns a copy of the row, which takes heap for as long as the caller keeps it. */
-    default boolean copiesRows() {
-        return usage() == null;
+    /** Whether a meta row that was read is a copy, which takes heap for as long as the caller keeps it. */
+    default boolean isCopy(byte[] row) {
+        return true;
     }
 
     /** The access statistics for eviction, or null unless this is the in-memory store. */

@@ -373,9 +373,10 @@ public abstract sealed class CommandBatch permits CommittableBatch {
             }
             RowStore store = current().store();
             byte[] stored = access.meta(hash, namespace, key, false, false);
-            entry = metas.add(hash, db, namespace, key, stored, store.copiesRows());
+            boolean isCopy = stored != null && store.isCopy(stored);
+            entry = metas.add(hash, db, namespace, key, stored, isCopy);
             accessed(hash, stored, mode.areWritesQuiet());
-            if (entry.original != null && store.copiesRows()) {
+            if (entry.original != null && isCopy) {
                 needs.countLoaded(entry.original);
             }
         } else if (entry.db != db) { // after SWAPDB, so the commit would notify the wrong database's watchers

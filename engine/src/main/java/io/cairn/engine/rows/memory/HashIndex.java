@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HashIndex {
     private static final VarHandle SLOT = MethodHandles.arrayElementVarHandle(RowNode[].class);
-    private static final RowNode DELETED = new RowNode(0, new byte[0], null);
+    private static final RowNode DELETED = new RowNode(0, new byte[0], new byte[0]);
     private static final int SEGMENT_BITS = 6;
     private static final int FIRST_SLOTS = 8;
     private static final int SPLIT_THRESHOLD = 2048;
@@ -105,7 +105,7 @@ final class HashIndex {
                 candidates[i] = at < slots.length ? (RowNode) SLOT.getAcquire(slots, at) : null;
             }
             for (RowNode node : candidates) {
-                if (node != null && node != DELETED && node.row != null) {
+                if (node != null && node != DELETED && !node.isDeleted()) {
                     drawn.add(node);
                 }
             }
@@ -123,7 +123,7 @@ final class HashIndex {
             int from = random.nextInt(slots.length);
             for (int step = 0; step < slots.length; step++) {
                 RowNode node = (RowNode) SLOT.getAcquire(slots, (from + step) & mask);
-                if (node != null && node != DELETED && node.row != null) {
+                if (node != null && node != DELETED && !node.isDeleted()) {
                     return node;
                 }
             }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>META and ROWS rows and the nodes of rank indexes are indexed by hash. Keys are also kept in order, but only inserts and deletes touch that
  * structure, so overwriting a value costs one hash lookup. An entire namespace or version is dropped in constant time.
- * Arrays are stored without copying.
+ * Small indexed rows are overwritten in place and copied for each read ({@link RowNode}). All other arrays are shared.
  *
  * <p>Single rows are atomic but batches are not: a reader may see part of a batch that is being written. Cursors are
  * weakly consistent (see {@link RowCursor}). A checkpoint is exact: while one is open, the writer saves each row before
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class MemoryRowStore implements RowStore {
-    /** The overhead per row: the node, two array headers, and its entries in the tree and the hash index. */
+    /** The overhead per row: the node, the headers and padding of two arrays, and its entries in the tree and the hash index. */
     static final int INDEXED_ROW_BYTES = 112;
 
     private static final int ORDERED_ROW_BYTES = 72;
@@ -72,7 +72,7 @@ public final class MemoryRowStore implements RowStore {
             return partition.find(key);
         }
         RowNode node = partition.index().find(RowHash.of(key), key);
-        return node == null ? null : node.row;
+        return node == null ? null : node.row();
     }
 
     @Override
@@ -85,7 +85,7 @@ public final class MemoryRowStore implements RowStore {
         if (mode.fillsCaches()) {
             node.usage = usage.clock.used(node.usage);
         }
-        return node.row;
+        return node.row();
     }
 
     private @Nullable Partition keys(int namespace) {
@@ -121,7 +121,14 @@ public final class MemoryRowStore implements RowStore {
 
     @Override
     public byte @Nullable [] peekPrefix(int hash, int namespace, byte[] key, int limit) {
-        return meta(hash, namespace, key, ReadOptions.MEMORY_ONCE);
+        requireOpen();
+        KeyNode node = node(hash, namespace, key);
+        return node == null ? null : node.prefix(limit);
+    }
+
+    @Override
+    public boolean isCopy(byte[] row) {
+        return RowNode.isBuffered(row.length);
     }
 
     @Override
@@ -134,7 +141,7 @@ public final class MemoryRowStore implements RowStore {
     public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random) {
         requireOpen();
         KeyNode node = randomNode(namespace, random);
-        byte[] row = node == null ? null : node.row;
+        byte[] row = node == null ? null : node.row();
         return node == null || row == null ? null : new RowCursor.Pick(1, node.fullKey, row);
     }
 
@@ -150,7 +157,7 @@ public final class MemoryRowStore implements RowStore {
         List<RowNode> nodes = partition.index().random(wanted, random);
         List<RowCursor.Pick> drawn = new ArrayList<>(nodes.size());
         for (RowNode node : nodes) {
-            byte[] row = node.row;
+            byte[] row = node.row();
             if (row != null
                     && Arrays.compareUnsigned(node.fullKey, from) >= 0
                     && Arrays.compareUnsigned(node.fullKey, to) < 0) {
@@ -298,7 +305,7 @@ public final class MemoryRowStore implements RowStore {
         @Override
         public @Nullable Sample random(int namespace, RandomGenerator random) {
             KeyNode node = randomNode(namespace, random);
-            byte[] row = node == null ? null : node.row;
+            byte[] row = node == null ? null : node.row();
             if (node == null || row == null) {
                 return null;
             }
@@ -380,18 +387,19 @@ public final class MemoryRowStore implements RowStore {
         }
 
         private void overwrite(Partition partition, RowNode node, byte[] row) {
-            byte[] before = node.row;
-            save(partition, node.fullKey, before);
-            node.row = row;
-            account(partition, row.length - (before == null ? 0 : before.length));
+            if (checkpoints.length > 0) {
+                save(partition, node.fullKey, node.row());
+            }
+            int before = node.capacity();
+            node.set(row);
+            account(partition, node.capacity() - before);
         }
 
         private void insert(Partition partition, RowNode node) {
-            byte[] row = node.row;
             save(partition, node.fullKey, null);
             partition.rows.put(node.fullKey, node);
             partition.index().add(node);
-            account(partition, INDEXED_ROW_BYTES + node.fullKey.length + (row == null ? 0 : row.length));
+            account(partition, INDEXED_ROW_BYTES + node.fullKey.length + node.capacity());
         }
 
         private void delete(int hash, int namespace, byte[] key) {
@@ -412,20 +420,15 @@ public final class MemoryRowStore implements RowStore {
         private void delete(Partition partition, byte[] fullKey) {
             save(partition, fullKey);
             Object removed = partition.rows.remove(fullKey);
-            byte[] row = Partition.row(removed);
             if (removed instanceof RowNode node) {
-                node.row = null;
+                account(partition, -(INDEXED_ROW_BYTES + fullKey.length + node.capacity()));
+                node.delete();
                 partition.index().remove(node);
+            } else if (removed instanceof byte[] row) {
+                account(partition, -(ORDERED_ROW_BYTES + fullKey.length + row.length));
             }
-            if (row != null) {
-                account(
-                        partition,
-                        -(removed instanceof RowNode ? INDEXED_ROW_BYTES : ORDERED_ROW_BYTES)
-                                - fullKey.length
-                                - row.length);
-                if (table.dropsEmpty() && partition.rows.size() == 0) {
-                    drop(partition);
-                }
+            if (removed != null && table.dropsEmpty() && partition.rows.size() == 0) {
+                drop(partition);
             }
         }
 

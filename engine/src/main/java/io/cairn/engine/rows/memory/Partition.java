@@ -44,6 +44,6 @@ final class Partition {
 
     /** The row in a value of {@link #rows}, or null if it was deleted concurrently. */
     static byte @Nullable [] row(@Nullable Object value) {
-        return value instanceof RowNode node ? node.row : (byte[]) value;
+        return value instanceof RowNode node ? node.row() : (byte[]) value;
     }
 }
