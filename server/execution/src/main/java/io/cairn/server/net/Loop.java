@@ -433,6 +433,7 @@ final class Loop {
                 next.runReady();
             }
             isUnfinishedDue = !ranUnfinished;
+            CommandRate.ofThisThread().add(turnCommands, batchMillis);
         }
     }
 

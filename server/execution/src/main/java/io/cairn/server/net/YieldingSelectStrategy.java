@@ -4,10 +4,11 @@ import io.netty.channel.SelectStrategy;
 import io.netty.util.IntSupplier;
 
 /**
- * A select strategy that yields the CPU and polls again a few times before the event loop sleeps.
+ * A select strategy that yields the CPU and polls again a few times before a busy event loop sleeps.
  *
  * <p>Under load the next requests have usually arrived by then. Waking a sleeping thread costs the client and the
- * server more CPU time than polling does.
+ * server more CPU time than polling does. At a lower {@linkplain CommandRate rate} the loop sleeps at once, because a
+ * yield to a compiler thread or a flush would delay the next request by a whole time slice.
  *
  * <p><i>Immutable.</i>
  */
@@ -19,7 +20,8 @@ final class YieldingSelectStrategy implements SelectStrategy {
     @SuppressWarnings("ThreadPriorityCheck") // yield returns immediately if no other thread is runnable
     public int calculateStrategy(IntSupplier ready, boolean hasTasks) throws Exception {
         int found = ready.get();
-        for (int polls = 0; found == 0 && !hasTasks && polls < POLLS; polls++) {
+        int maxPolls = CommandRate.ofThisThread().isHigh() ? POLLS : 0;
+        for (int polls = 0; found == 0 && !hasTasks && polls < maxPolls; polls++) {
             Thread.yield();
             found = ready.get();
         }
