@@ -85,10 +85,14 @@ final class CustomOptions {
         return limit != null && limit.overridesDefaults();
     }
 
-    /** Whether they set a size that a fixed young generation may not fit. */
-    boolean sizesGenerations() {
+    /** The maximum heap size that replaces the default, or 0 if there is none or it is a percentage. */
+    long maxHeapBytes() {
         Option max = last(MAX_HEAP);
-        return last(INITIAL_HEAP) != null || last(List.of("-Xmn")) != null || max != null && max.overridesDefaults();
+        return max != null && max.overridesDefaults() ? max.bytes() : 0;
+    }
+
+    boolean sizesYoungGeneration() {
+        return last(List.of("-Xmn", "-XX:NewSize=", "-XX:MaxNewSize=", "-XX:NewRatio=")) != null;
     }
 
     /** Whether they configure class data sharing, which the JVM does not allow together with an AOT cache. */

@@ -26,8 +26,11 @@ record JvmOptions(int java, CustomOptions custom) {
             + ":glibc.malloc.top_pad=2097152:glibc.malloc.mmap_threshold=4194304"
             + ":glibc.malloc.trim_threshold=268435456";
 
+    private static final long MIN_YOUNG_MB = 32;
     private static final long MAX_YOUNG_MB = 512;
-    private static final long MIN_FIXED_YOUNG_MB = 256;
+    private static final long YOUNG_MB_PER_CPU = 16;
+    private static final long MIN_FIXED_HEAP_MB = 768;
+    private static final long BESIDE_CUSTOM_HEAP_MB = 192;
     private static final long SMALL_HEAP_BYTES = 256 << 20;
 
     /** The options of every program. */
@@ -86,33 +89,53 @@ record JvmOptions(int java, CustomOptions custom) {
     }
 
     /**
-     * The garbage collector and the size of the young generation.
+     * The garbage collector and the sizes of the generations. The parallel collector has the cheapest barriers and thus
+     * the best throughput. docs/decisions.md has the measurements.
      *
-     * <p>The parallel collector has the cheapest barriers and thus the best throughput. By default its young generation
-     * grows to a third of the heap, and each page must first be faulted in: gigabytes of memory that only make
-     * collections less frequent. docs/decisions.md has the measurements.
+     * @param isServer whether short pauses matter more than few collections
      */
-    List<String> collector(long budgetBytes) {
+    List<String> collector(long budgetBytes, int cpus, boolean isServer) {
         if (custom.hasCollector()) {
             return List.of();
         }
         List<String> options = new ArrayList<>(List.of("-XX:+UseParallelGC"));
-        if (custom.sizesGenerations()) {
+        long initialBytes = custom.initialHeapBytes();
+        long maxBytes = custom.limitsHeap() ? custom.maxHeapBytes() : MemoryBudget.heapLimit(budgetBytes);
+        long heapMb = Math.max(maxBytes, initialBytes) >> 20;
+        long initialMb = initialBytes >> 20;
+        long youngMb = Math.min(Math.min(heapMb / 3, MAX_YOUNG_MB), isServer ? serverYoungMb(heapMb, cpus) : heapMb);
+        // A custom heap that the budget may not hold is left to the JVM, which fills it only if it has to.
+        boolean isCustom = custom.limitsHeap() || initialBytes > maxBytes;
+        boolean mayExceedBudget = isCustom && (maxBytes == 0 || heapMb + BESIDE_CUSTOM_HEAP_MB > budgetBytes >> 20);
+        if (mayExceedBudget
+                || custom.sizesYoungGeneration()
+                || youngMb == 0
+                || (initialMb > 0 && initialMb <= youngMb)) {
             return options;
         }
-        long youngMb = MemoryBudget.heapLimit(budgetBytes) / 3 >> 20;
-        options.add("-Xmn" + Math.min(youngMb, MAX_YOUNG_MB) + "m");
-        // Fix the sizes of the spaces: when they move, each collection copies to untouched pages. Objects that survive
-        // two collections are promoted. A small young generation needs adaptive survivor spaces, or the survivors fill
-        // the old generation.
-        if (youngMb >= MIN_FIXED_YOUNG_MB) {
-            options.addAll(List.of("-XX:-UseAdaptiveSizePolicy", "-XX:MaxTenuringThreshold=2"));
-            // The first collections still copy to new pages. Huge pages shorten them by a third, and cost about 90 MB.
+        options.add("-Xmn" + youngMb + "m");
+        // Fix the sizes of the spaces: when they move, each collection copies to untouched pages, and the old
+        // generation
+        // grows by full collections. Its pages become resident only as it fills. Objects that survive two collections
+        // are promoted. A small heap needs adaptive survivor spaces, or the survivors fill the old generation.
+        if (heapMb >= MIN_FIXED_HEAP_MB && (initialMb == 0 || initialMb == heapMb)) {
+            options.addAll(List.of(
+                    "-XX:-UseAdaptiveSizePolicy", "-XX:InitialRAMPercentage=100", "-XX:MaxTenuringThreshold=2"));
+            // The first collections still copy to new pages. Huge pages shorten them by a third.
             String hugePages = MachineMemory.text(new File("/sys/kernel/mm/transparent_hugepage/enabled"));
             if (hugePages.contains("[madvise]") || hugePages.contains("[always]")) {
                 options.add("-XX:+UseTransparentHugePages");
             }
         }
         return options;
+    }
+
+    /**
+     * A pause copies what survives in the young generation, so that is small. It grows with the CPUs, which fill it and
+     * collect it faster, and with the heap, whose card table each collection scans. The old generation must still hold
+     * the {@linkplain MemoryBudget#maxDatasetBytes largest dataset}, or every collection would be a full one.
+     */
+    private static long serverYoungMb(long heapMb, int cpus) {
+        return Math.max(MIN_YOUNG_MB, Math.min(heapMb / 8, Math.max(heapMb / 100, cpus * YOUNG_MB_PER_CPU)));
     }
 }

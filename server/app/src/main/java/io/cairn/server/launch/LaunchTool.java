@@ -102,7 +102,8 @@ public final class LaunchTool {
             // Without the archive, classes exceed the default of 21 MB, which triggers a full collection.
             options.add("-XX:MetaspaceSize=64m");
         }
-        options.addAll(jvm.collector(budget));
+        options.addAll(jvm.collector(
+                budget, Runtime.getRuntime().availableProcessors(), program.kind() == Program.Kind.SERVER));
         if (program.kind() != Program.Kind.READER) {
             options.add(Budget.OPTION + (budget >> 20));
         }

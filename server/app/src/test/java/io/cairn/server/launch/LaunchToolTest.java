@@ -91,11 +91,60 @@ class LaunchToolTest {
     @Test
     void dividesTheBudget() throws Exception {
         String server = script("", "server", "--memory-budget", "1128mb");
-        assertOptions(
-                server, "-Xmx300m", "-Xmn100m", "-XX:MaxDirectMemorySize=1410m", "-Dcairn.budget.mb=1128", "-jar");
+        assertOptions(server, "-Xmx300m", "-XX:MaxDirectMemorySize=1410m", "-Dcairn.budget.mb=1128", "-jar");
         assertTrue(server.endsWith(" \"${2}\" \"${3}\"\n"), server);
         assertOptions(script("", "server"), "-Dcairn.budget.mb=3072", "-XX:-UseAdaptiveSizePolicy");
         assertOptions(script("", "server", "--memory-budget", "9000gb"), "-Dcairn.budget.mb=4096");
+    }
+
+    private static List<String> collector(String javaOptions, long budgetMb, int cpus) {
+        return new JvmOptions(17, new CustomOptions(Map.of("CAIRN_JAVA_OPTS", javaOptions)))
+                .collector(budgetMb * MIB, cpus, true);
+    }
+
+    private static long youngMb(List<String> options) {
+        return options.stream()
+                .filter(option -> option.startsWith("-Xmn"))
+                .mapToLong(option -> Long.parseLong(option.replaceAll("\\D", "")))
+                .sum();
+    }
+
+    @Test
+    void youngGenerationOfAServerIsSmallAndGrowsWithCpusAndHeap() throws Exception {
+        assertEquals(32, youngMb(collector("", 4096, 2)));
+        assertEquals(128, youngMb(collector("", 4096, 8)));
+        assertEquals(81, youngMb(collector("-Xmx8g", 16_384, 2)));
+        assertEquals(512, youngMb(collector("-Xmx100g", 200_000, 2)));
+        assertEquals(16, youngMb(collector("-Xmx48m", 4096, 64)));
+        assertOptions(script("", "load", "--config=" + write("a", "memory-budget 1128mb")), "-Xmn100m");
+    }
+
+    @Test
+    void oldGenerationHoldsTheLargestDataset() {
+        for (long heapMb = 32; heapMb < 100_000; heapMb += heapMb / 8) {
+            for (int cpus : new int[] {1, 4, 128}) {
+                long youngMb = youngMb(collector("-Xmx" + heapMb + "m", 200_000, cpus));
+                assertTrue(youngMb > 0 && heapMb - youngMb >= heapMb * 3 / 4 - 8, heapMb + " MB, " + cpus + " CPUs");
+            }
+        }
+    }
+
+    @Test
+    void customSizesLeaveTheRestToTheJvmWhereFixedOnesCouldFail() {
+        String fixed = "-XX:-UseAdaptiveSizePolicy";
+        assertTrue(collector("-Xmx2g", 4096, 2).containsAll(List.of(fixed, "-XX:InitialRAMPercentage=100")));
+        assertTrue(collector("-Xms2g -Xmx2g", 4096, 2).contains(fixed));
+        assertEquals(List.of("-XX:+UseParallelGC", "-Xmn32m"), collector("-Xms1g -Xmx2g", 4096, 2));
+        for (String custom : List.of(
+                "-Xmn1g",
+                "-XX:NewRatio=1",
+                "-XX:MaxNewSize=9m",
+                "-Xms16m",
+                "-Xmx4g",
+                "-Xmx2m",
+                "-XX:MaxRAMPercentage=90")) {
+            assertEquals(List.of("-XX:+UseParallelGC"), collector(custom, 4096, 2), custom);
+        }
     }
 
     @Test

@@ -25,12 +25,12 @@ final class ProductionOptionsIT {
     }
 
     private static void assertProductionOptions(List<String> actual) {
-        // With an explicit heap size, the launcher leaves the size of the young generation to the JVM.
+        // With an explicit young generation, the launcher sets no sizes.
         JvmOptions launcher =
-                new JvmOptions(Runtime.version().feature(), new CustomOptions(Map.of("CAIRN_JAVA_OPTS", "-Xmx1g")));
+                new JvmOptions(Runtime.version().feature(), new CustomOptions(Map.of("CAIRN_JAVA_OPTS", "-Xmn64m")));
         List<String> missing = new ArrayList<>(launcher.common(System.getProperty("java.library.path")));
         missing.addAll(launcher.opens());
-        missing.addAll(launcher.collector(4L << 30));
+        missing.addAll(launcher.collector(4L << 30, 2, true));
         missing.removeAll(actual);
         assertEquals(List.of(), missing, "options are missing from cairn.test.jit.production in pom.xml");
         assertEquals(
