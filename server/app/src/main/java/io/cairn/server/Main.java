@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,10 +55,7 @@ public final class Main {
 
     /** Starts the server; {@code --version} and {@code --help} print and return. */
     public static void serve(String... args) {
-        if (System.getProperty("io.netty.noUnsafe") == null) {
-            // The default is true from Java 25 on. This gives Netty the same buffers on all versions of Java.
-            System.setProperty("io.netty.noUnsafe", "false");
-        }
+        setSystemProperties();
         if (args.length == 1 && (args[0].equals("--version") || args[0].equals("-v"))) {
             System.out.println("Cairn server v=" + Version.text() + " java=" + Runtime.version());
             return;
@@ -89,6 +87,18 @@ public final class Main {
             reportOnStderr(configuration, e);
             System.exit(1);
         }
+    }
+
+    /** These affect the whole JVM, so an embedded server does without them. */
+    private static void setSystemProperties() {
+        Properties properties = System.getProperties();
+        // The default is true from Java 25 on. This gives Netty the same buffers on all versions of Java.
+        properties.putIfAbsent("io.netty.noUnsafe", "false");
+        // The JDK aborts a handshake whose server name has an underscore or a trailing dot. The server has no use for
+        // the name.
+        properties.putIfAbsent("jdk.tls.server.disableExtensions", "server_name");
+        // As with OpenSSL and BoringSSL, a client cannot make the server repeat the handshake.
+        properties.putIfAbsent("jdk.tls.rejectClientInitiatedRenegotiation", "true");
     }
 
     /** If the log goes to a file, also reports the failure on standard error, for the terminal or systemd's journal. */

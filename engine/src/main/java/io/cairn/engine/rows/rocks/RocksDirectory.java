@@ -37,6 +37,11 @@ public final class RocksDirectory {
      * @throws StorageException if a newer release created the store
      */
     public static void validate(Path directory) {
+        // RocksDB receives paths in the modified UTF-8 of JNI, in which such a character names another directory.
+        if (directory.toString().codePoints().anyMatch(Character::isSupplementaryCodePoint)) {
+            throw new StorageException("RocksDB cannot use a path with a character above U+FFFF, such as an emoji: "
+                    + directory + "; rename the directory, or reach it through a symbolic link");
+        }
         if (!Files.exists(directory)) {
             createDirectories(directory);
             return;
@@ -128,7 +133,7 @@ public final class RocksDirectory {
     }
 
     private static void requireKnownFamilies(Path directory) {
-        RocksDB.loadLibrary();
+        RocksLibrary.load();
         Set<String> unknown = new TreeSet<>();
         try (Options plain = new Options()) {
             for (byte[] name : RocksDB.listColumnFamilies(plain, directory.toString())) {

@@ -26,7 +26,6 @@ import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.RateLimiter;
 import org.rocksdb.RateLimiterMode;
-import org.rocksdb.RocksDB;
 import org.rocksdb.Statistics;
 import org.rocksdb.StatsLevel;
 import org.rocksdb.WriteBufferManager;
@@ -107,7 +106,7 @@ public final class RocksTuning implements AutoCloseable {
     private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
 
     public RocksTuning(RocksOptions options, Purpose purpose) {
-        RocksDB.loadLibrary();
+        RocksLibrary.load();
         this.options = options;
         this.purpose = purpose;
         long cacheBytes = purpose == Purpose.LIVE ? options.blockCacheBytes() : CHECKPOINT_CACHE_BYTES;

@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.rocksdb.Options;
-import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.TableProperties;
@@ -71,7 +70,7 @@ public final class TableSizes {
 
     /** Samples the files at equal distances in their total size, so that large files count more. */
     private static long estimate(Map<Path, Long> files) {
-        RocksDB.loadLibrary();
+        RocksLibrary.load();
         long total = files.values().stream().mapToLong(Long::longValue).sum();
         long step = Math.max(1, total / SAMPLES);
         long passed = step / 2;

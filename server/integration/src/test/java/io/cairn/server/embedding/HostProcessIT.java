@@ -9,16 +9,22 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.util.Environment;
 
 /** Tests the effects of embedded servers on their process, with {@link HostProgram}. */
 class HostProcessIT {
     @TempDir
     Path directory;
+
+    private final Map<String, String> environment = new HashMap<>();
 
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
@@ -37,6 +43,25 @@ class HostProcessIT {
             assertThrows(IOException.class, EmbeddedCairn.builder().directory(link)::start);
             String output = run(1, "start", link.toString());
             assertTrue(output.contains("is in use by a running instance"), output);
+        }
+    }
+
+    @Test
+    void namesTheCauseIfTheNativeLibraryCannotBeLoaded() throws Exception {
+        environment.put("ROCKSDB_SHAREDLIB_DIR", directory.resolve("missing").toString());
+        run(0, "no-library");
+    }
+
+    /** RocksDB would replace this file, which another process may be loading. */
+    @Test
+    void unpacksTheNativeLibraryIntoADirectoryOfItsOwn() throws Exception {
+        Path shared = Files.createDirectory(directory.resolve("shared"));
+        Path other = Files.writeString(shared.resolve(Environment.getJniLibraryFileName("rocksdb")), "in use");
+        environment.put("ROCKSDB_SHAREDLIB_DIR", shared.toString());
+        run(0, "start", directory.resolve("data").toString());
+        assertEquals("in use", Files.readString(other));
+        try (Stream<Path> entries = Files.list(shared)) {
+            assertEquals(List.of(other), entries.toList());
         }
     }
 
@@ -64,6 +89,7 @@ class HostProcessIT {
         // With these, malloc returns freed memory to the system, so that the resident size shows leaks.
         builder.environment().put("MALLOC_ARENA_MAX", "1");
         builder.environment().put("MALLOC_MMAP_THRESHOLD_", "65536");
+        builder.environment().putAll(environment);
         Process process = builder.start();
         try {
             int actual = process.waitFor();

@@ -6,13 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.embedded.EmbeddedCairn;
 import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.server.RawClient;
+import io.cairn.testing.tls.TestAuthority;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -38,6 +41,7 @@ final class HostProgram {
             case "cycles" -> cycles(Integer.parseInt(args[1]));
             case "start" ->
                 EmbeddedCairn.builder().directory(Path.of(args[1])).start().close();
+            case "no-library" -> startWithoutNativeLibrary();
             default -> throw new IllegalArgumentException(args[0]);
         }
     }
@@ -49,6 +53,7 @@ final class HostProgram {
         for (int i = 0; i < WARM_UP_CYCLES; i++) {
             cycle(i);
         }
+        serveTls();
         Usage before = Usage.measure(threads);
         System.out.println("before: " + before);
         for (int i = 0; i < count; i++) {
@@ -89,6 +94,29 @@ final class HostProgram {
                 RawClient client = new RawClient(replica.port())) {
             Await.awaitText(":256\r\n", () -> client.call("DBSIZE"));
         }
+    }
+
+    private static void serveTls() throws IOException, GeneralSecurityException {
+        Path files = Files.createTempDirectory("tls");
+        TestAuthority authority = new TestAuthority("ca");
+        authority.write(files, "node", authority.issue("node"));
+        EmbeddedCairn.Builder builder =
+                EmbeddedCairn.builder().directive("tls-port", Integer.toString(FreePort.find()));
+        List<String> options = TestAuthority.directives(files, "node");
+        for (int i = 0; i < options.size(); i += 2) {
+            builder.directive(options.get(i).substring("--".length()), options.get(i + 1));
+        }
+        builder.start().close();
+    }
+
+    /** The second start must report the cause too. */
+    private static void startWithoutNativeLibrary() throws IOException {
+        for (int i = 0; i < 2; i++) {
+            String message = assertThrows(IOException.class, EmbeddedCairn.builder()::start)
+                    .getMessage();
+            assertTrue(message.contains("cannot load RocksDB's native library"), message);
+        }
+        EmbeddedCairn.builder().directive("engine", "memory").start().close();
     }
 
     private static void failToStart(EmbeddedCairn running) {

@@ -22,14 +22,6 @@ enum TlsProvider {
     BORINGSSL(SslProvider.OPENSSL),
     JDK(SslProvider.JDK);
 
-    static {
-        // The JDK aborts a handshake whose server name has an underscore or a trailing dot. The server has no use for
-        // the name.
-        System.getProperties().putIfAbsent("jdk.tls.server.disableExtensions", "server_name");
-        // As with OpenSSL and BoringSSL, a client cannot make the server repeat the handshake.
-        System.getProperties().putIfAbsent("jdk.tls.rejectClientInitiatedRenegotiation", "true");
-    }
-
     private final SslProvider netty;
 
     TlsProvider(SslProvider netty) {
