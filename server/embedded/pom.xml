@@ -15,7 +15,7 @@
   <description>Runs a Cairn server inside a Java program.</description>
 
   <dependencies>
-    <!-- The jar contains the server, Netty, Jackson and RE2/J. As an optional dependency, neither they nor Logback reach the host. -->
+    <!-- The jar contains the server, Netty, Jackson, RE2/J, RocksDB and LZ4. As an optional dependency, neither they nor Logback reach the host. -->
     <dependency>
       <groupId>io.cairn</groupId>
       <artifactId>server-app</artifactId>
@@ -26,14 +26,6 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.rocksdb</groupId>
-      <artifactId>rocksdbjni</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>at.yawk.lz4</groupId>
-      <artifactId>lz4-java</artifactId>
     </dependency>
     <dependency>
       <groupId>com.dynatrace.hash4j</groupId>
@@ -64,6 +56,24 @@
 
   <build>
     <plugins>
+      <!-- The JNI libraries cannot be relocated. PrivateLoader loads them from this directory of the jar. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>unpack-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeArtifactIds>rocksdbjni,lz4-java</includeArtifactIds>
+              <excludes>META-INF/**,HISTORY*,**/module-info.class</excludes>
+              <outputDirectory>${project.build.directory}/libraries/io/cairn/internal/libraries</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -71,6 +81,24 @@
           <!-- The shaded jar replaces this one, and would look up to date in the next build. -->
           <forceCreation>true</forceCreation>
         </configuration>
+        <executions>
+          <execution>
+            <id>libraries</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <configuration>
+              <classesDirectory>${project.build.directory}/libraries</classesDirectory>
+              <classifier>libraries</classifier>
+              <attach>false</attach>
+              <forceCreation>false</forceCreation>
+              <archive>
+                <compress>false</compress>
+              </archive>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <!-- The libraries in the jar are relocated, so that the host can use any version of them and shares no buffer pool with the server. -->
       <plugin>
@@ -100,6 +128,9 @@
                   <include>com.google.re2j:re2j</include>
                 </includes>
               </artifactSet>
+              <extraJars>
+                <extraJar>${project.build.directory}/${project.build.finalName}-libraries.jar</extraJar>
+              </extraJars>
               <filters combine.self="override">
                 <filter>
                   <artifact>*:*</artifact>

@@ -8,7 +8,7 @@
   <artifactId>cairn-example</artifactId>
   <version>1.0.0</version>
   <name>Cairn :: example</name>
-  <description>Tests the embedded server with older versions of JUnit, Netty and SLF4J than Cairn's, and without Logback.</description>
+  <description>Tests the embedded server with older versions of JUnit, Netty, RocksDB and SLF4J than Cairn's, and without Logback.</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -25,6 +25,17 @@
       <artifactId>cairn-junit</artifactId>
       <version>1.0.0</version>
       <scope>test</scope>
+      <!-- Only archives in object storage need the first, and only TLS needs the second. -->
+      <exclusions>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.bouncycastle</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -49,6 +60,31 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-jdk14</artifactId>
       <version>1.7.36</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-data-redis</artifactId>
+      <version>3.5.16</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-logging</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-test</artifactId>
+      <version>3.5.16</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- It brings an older RocksDB, on which Cairn cannot run. -->
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-streams-test-utils</artifactId>
+      <version>4.4.0</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -3,13 +3,21 @@ package io.cairn.embedded;
 import io.cairn.wal.LocalFiles;
 import java.io.Closeable;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,16 +39,38 @@ import org.jspecify.annotations.Nullable;
 public final class EmbeddedCairn implements Closeable {
     private static final String HOST = "127.0.0.1";
 
-    private final Lifecycle<Instance> lifecycle;
+    private static final Duration MAX_ADVANCE = Duration.ofDays(365_000);
+
+    private final Lifecycle<Closeable> lifecycle;
     private final int port;
     private final Path directory;
     private final boolean isTemporary;
+    private final List<List<String>> directives;
+    private final AtomicLong aheadMillis;
 
-    private EmbeddedCairn(Lifecycle<Instance> lifecycle, int port, Path directory, boolean isTemporary) {
-        this.lifecycle = lifecycle;
-        this.port = port;
+    private EmbeddedCairn(Builder builder, Path directory) throws IOException {
         this.directory = directory;
-        this.isTemporary = isTemporary;
+        this.isTemporary = builder.directory == null;
+        this.directives = builder.lines();
+        this.aheadMillis = builder.primaryAheadMillis == null ? new AtomicLong() : builder.primaryAheadMillis;
+        this.lifecycle = new Lifecycle<>(stop -> startInstance(builder.isCluster, stop));
+        this.port = ((IntSupplier) lifecycle.start()).getAsInt();
+    }
+
+    /** Calls {@code Instance.start} across the border of the class loaders. */
+    private Closeable startInstance(boolean isCluster, Runnable stop) throws IOException {
+        try {
+            Method start = PrivateLoader.load("io.cairn.embedded.Instance")
+                    .getDeclaredMethod(
+                            "start", List.class, Path.class, boolean.class, LongSupplier.class, Runnable.class);
+            start.setAccessible(true);
+            LongSupplier ahead = aheadMillis::get;
+            return (Closeable) start.invoke(null, directives, directory, isCluster, ahead, stop);
+        } catch (InvocationTargetException e) {
+            throw Lifecycle.unwrap(e);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("the jar of cairn-embedded is incomplete", e);
+        }
     }
 
     /** Returns a builder for a server on a free port, with its data in a temporary directory. */
@@ -66,6 +96,20 @@ public final class EmbeddedCairn implements Closeable {
     /** The absolute path of the data directory. */
     public Path directory() {
         return directory;
+    }
+
+    /**
+     * Advances the server's wall clock, so that a test of a TTL need not sleep. A command that is sent afterwards does
+     * not see the keys that have then expired. TIME and stream IDs follow, while timeouts, such as that of BLPOP, still
+     * run in real time. A primary and its {@link Builder#replicaOf replicas} share one clock.
+     *
+     * @throws IllegalArgumentException if the duration is negative, or would put the clock more than 1,000 years ahead
+     */
+    public void advanceClock(Duration duration) {
+        if (duration.isNegative() || duration.compareTo(MAX_ADVANCE.minusMillis(aheadMillis.get())) > 0) {
+            throw new IllegalArgumentException("the clock advances by 0 to 1,000 years in total, not by " + duration);
+        }
+        aheadMillis.addAndGet(duration.toMillis());
     }
 
     /** Returns false once the server has stopped, after {@link #close}, SHUTDOWN or the failure of one of its threads. */
@@ -130,6 +174,9 @@ public final class EmbeddedCairn implements Closeable {
         private final List<List<String>> directives = new ArrayList<>();
         private @Nullable Path directory;
         private int port;
+        private boolean isCluster;
+        private @Nullable AtomicLong primaryAheadMillis;
+        private List<List<String>> primaryPassword = List.of();
 
         private Builder() {
             directive("bind", HOST);
@@ -171,9 +218,38 @@ public final class EmbeddedCairn implements Closeable {
             return this;
         }
 
-        /** Makes the server a replica of another one. It synchronizes in the background after {@link #start}. */
+        /**
+         * Makes the server a replica of another one. It synchronizes in the background after {@link #start}. If the
+         * primary was started with {@code requirepass}, that is the default of {@code masterauth}.
+         */
         public Builder replicaOf(EmbeddedCairn primary) {
+            primaryAheadMillis = primary.aheadMillis;
+            primaryPassword = primary.directives.stream()
+                    .filter(line -> line.get(0).equalsIgnoreCase("requirepass"))
+                    .map(line -> List.of("masterauth", line.get(1)))
+                    .toList();
             return directive("replicaof", primary.host(), Integer.toString(primary.port()));
+        }
+
+        /** Makes the server a cluster of one node, which serves all slots when {@link #start} returns. */
+        public Builder cluster() {
+            isCluster = true;
+            return this;
+        }
+
+        /** Returns all directives. Those that the methods imply come first, so that explicit ones override them. */
+        private List<List<String>> lines() throws IOException {
+            List<List<String>> lines = new ArrayList<>(primaryPassword);
+            if (isCluster) {
+                lines.add(List.of("cluster-enabled", "yes"));
+                lines.add(List.of("cluster-announce-ip", HOST));
+                try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+                    lines.add(List.of("cluster-port", Integer.toString(free.getLocalPort())));
+                }
+            }
+            lines.addAll(directives);
+            lines.add(List.of("port", Integer.toString(port)));
+            return lines;
         }
 
         /**
@@ -181,16 +257,14 @@ public final class EmbeddedCairn implements Closeable {
          * interrupted.
          *
          * @throws IllegalArgumentException if a directive is unknown or has an invalid value
-         * @throws IOException if the directory is locked, corrupt or not writable, or if the port is in use
+         * @throws IOException if the directory is locked, corrupt or not writable, if the port is in use, or if a
+         *     library cannot be loaded
          */
         public EmbeddedCairn start() throws IOException {
-            List<List<String>> lines = new ArrayList<>(directives);
-            lines.add(List.of("port", Integer.toString(port)));
             boolean isTemporary = directory == null;
             Path path = directory == null ? Files.createTempDirectory("cairn-").toAbsolutePath() : directory;
             try {
-                Lifecycle<Instance> lifecycle = new Lifecycle<>(stop -> Instance.start(lines, path, stop));
-                return new EmbeddedCairn(lifecycle, lifecycle.start().server().port(), path, isTemporary);
+                return new EmbeddedCairn(this, path);
             } catch (IOException | RuntimeException | Error e) {
                 cleanUp(path, isTemporary, e);
                 throw e;

@@ -1,9 +1,12 @@
 package io.cairn.embedded;
 
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.Main;
 import io.cairn.server.Server;
 import io.cairn.server.Version;
+import io.cairn.server.cluster.ClusterControl;
+import io.cairn.server.cluster.Topology;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigFile;
@@ -12,33 +15,108 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.server.config.TlsDirectives;
+import io.cairn.wal.time.Clock;
+import io.cairn.wal.time.Stopwatch;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.BitSet;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A started server. It does what {@link Main} does, except for everything that affects the process, and translates
- * internal exceptions.
+ * internal exceptions. {@link PrivateLoader} loads it, so it shares only types of the JDK with the rest of this package.
  *
  * <p><i>Thread-safe.</i>
  */
-record Instance(Server server) implements Closeable {
+record Instance(Server server) implements Closeable, IntSupplier {
     private static final Logger LOG = LoggerFactory.getLogger(Instance.class);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** The system's clocks, with the wall time ahead of it by a number of milliseconds. */
+    private record AdvancedClock(LongSupplier aheadMillis) implements Clock {
+        @Override
+        public long wallMillis() {
+            return Clock.SYSTEM.wallMillis() + aheadMillis.getAsLong();
+        }
+
+        @Override
+        public long wallMicros() {
+            return Clock.SYSTEM.wallMicros() + 1000 * aheadMillis.getAsLong();
+        }
+
+        @Override
+        public long monotonicNanos() {
+            return Clock.SYSTEM.monotonicNanos();
+        }
+    }
 
     /** Starts a server. SHUTDOWN calls {@code stop}. */
-    static Instance start(List<List<String>> directives, Path directory, Runnable stop) throws IOException {
+    static Instance start(
+            List<List<String>> directives,
+            Path directory,
+            boolean ownsAllSlots,
+            LongSupplier aheadMillis,
+            Runnable stop)
+            throws IOException {
         try {
-            Server server = Server.start(configure(directives, directory), (save, force) -> stop.run());
+            Server server = Server.start(
+                    configure(directives, directory),
+                    (save, force) -> stop.run(),
+                    StepObserver.NONE,
+                    null,
+                    new AdvancedClock(aheadMillis));
+            if (ownsAllSlots) {
+                serveAllSlots(server);
+            }
             LOG.info("ready to accept connections version={} port={} dir={}", Version.text(), server.port(), directory);
             return new Instance(server);
         } catch (ConfigException e) {
             throw new IllegalArgumentException("invalid configuration: " + e.getMessage(), e);
         } catch (IOException | StorageException e) {
             throw new IOException(Main.reason(e), e);
+        } catch (NoClassDefFoundError e) {
+            throw new IOException(
+                    "the configuration needs a library that is excluded from the dependencies of cairn-embedded: "
+                            + e.getMessage(),
+                    e);
         }
+    }
+
+    /** Returns when the server is a cluster of one node that accepts commands, and closes it otherwise. */
+    private static void serveAllSlots(Server server) throws IOException {
+        ClusterControl cluster = server.cluster();
+        if (cluster == null || cluster.topology().nodes().size() > 1) {
+            server.close();
+            throw new IOException("cluster() needs cluster-enabled yes, and a directory that knows no other nodes");
+        }
+        BitSet unassigned = new BitSet();
+        for (int slot = 0; slot < Topology.SLOTS; slot++) {
+            unassigned.set(slot, cluster.topology().owner(slot) == null);
+        }
+        if (!unassigned.isEmpty()) {
+            cluster.addSlots(unassigned);
+        }
+        long deadline = Stopwatch.nanos() + TimeUnit.MINUTES.toNanos(3);
+        while (cluster.topology().state() != Topology.State.OK) {
+            if (Stopwatch.nanos() - deadline > 0) {
+                server.close();
+                throw new IOException("the cluster did not become ready; the log has the cause");
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+    }
+
+    /** Returns the port. */
+    @Override
+    public int getAsInt() {
+        return server.port();
     }
 
     private static Configuration configure(List<List<String>> directives, Path directory) {
@@ -53,7 +131,8 @@ record Instance(Server server) implements Closeable {
                 || configuration.number(TlsDirectives.PORT) > 0
                 || configuration.number(ClusterDirectives.PORT) > 0;
         if (configuration.isYes(ClusterDirectives.ENABLED) && !hasPort) {
-            throw new ConfigException("cluster-enabled needs a fixed port, or the directive cluster-port");
+            throw new ConfigException(
+                    "cluster-enabled needs a fixed port, or the directive cluster-port; or call cluster()");
         }
         configuration.warnings().forEach(LOG::warn);
         new EngineSettings(configuration).warnings().forEach(LOG::warn);

@@ -11,11 +11,16 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.netty.util.Version;
 import java.io.IOException;
+import java.net.URL;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
 /** Uses Cairn as another project does: through its two public artifacts, without JVM options. */
@@ -73,6 +78,20 @@ class ExampleIT {
         assertTrue(message.contains("is in use"), message);
     }
 
+    /** The POM excludes these libraries, and all other tests show that the server works without them. */
+    @Test
+    void reportsAnExcludedLibrary(@TempDir Path directory) throws IOException {
+        assertNull(ClassLoader.getSystemResource("software/amazon/awssdk/services/s3/S3Client.class"));
+        assertNull(ClassLoader.getSystemResource("org/bouncycastle/asn1/ASN1Object.class"));
+        String pem = Files.writeString(
+                        directory.resolve("node.pem"), "-----BEGIN CERTIFICATE-----\nAA==\n-----END CERTIFICATE-----\n")
+                .toString();
+        EmbeddedCairn.Builder builder = EmbeddedCairn.builder().directive("tls-replication", "yes");
+        List.of("tls-cert-file", "tls-key-file", "tls-ca-cert-file").forEach(name -> builder.directive(name, pem));
+        String message = assertThrows(IOException.class, builder::start).getMessage();
+        assertTrue(message.contains("excluded") && message.contains("bouncycastle"), message);
+    }
+
     @Test
     void logsThroughBackendOfHost() throws IOException {
         List<String> messages = new CopyOnWriteArrayList<>();
@@ -84,6 +103,8 @@ class ExampleIT {
             logger.setFilter(null);
         }
         assertNull(ClassLoader.getSystemResource("ch/qos/logback/classic/Logger.class"));
-        assertNull(ClassLoader.getSystemResource("META-INF/services/ch.qos.logback.classic.spi.Configurator"));
+        List<URL> services = Collections.list(
+                ClassLoader.getSystemResources("META-INF/services/ch.qos.logback.classic.spi.Configurator"));
+        assertTrue(services.stream().allMatch(url -> url.getPath().contains("/spring-boot-")), services::toString);
     }
 }

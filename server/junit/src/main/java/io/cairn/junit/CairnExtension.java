@@ -2,6 +2,7 @@ package io.cairn.junit;
 
 import io.cairn.embedded.EmbeddedCairn;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Starts an {@link EmbeddedCairn} before tests and closes it after them.
+ * Starts an {@link EmbeddedCairn} before tests, or earlier on first use, and closes it after them.
  *
  * <p>With {@code @ExtendWith} on a class, or {@code @RegisterExtension} on a static field, the tests of the class share
  * one server. With {@code @ExtendWith} on a method, or {@code @RegisterExtension} on an instance field, each test gets
@@ -26,10 +27,11 @@ public final class CairnExtension
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback, ParameterResolver {
     private final EmbeddedCairn.Builder builder;
 
-    /** The IDs of the running classes and tests. The last one that finishes closes the server. */
+    /** The IDs of the running classes and tests, and of the run if it keeps the server. The last one that finishes closes the server. */
     private final Set<String> users = new HashSet<>();
 
     private @Nullable EmbeddedCairn server;
+    private boolean isKept;
 
     /** Creates an extension for a server with the default settings. */
     public CairnExtension() {
@@ -42,16 +44,26 @@ public final class CairnExtension
     }
 
     /**
-     * Returns the server of the current test or class.
+     * Keeps the server until JUnit's run ends, so that all classes that register this extension share it. Spring's
+     * cached application contexts need that.
+     */
+    public synchronized CairnExtension keepUntilRunEnds() {
+        isKept = true;
+        return this;
+    }
+
+    /**
+     * Returns the server of the current test or class, and starts it if necessary. Only an extension that is registered
+     * with JUnit closes its server.
      *
-     * @throws IllegalStateException if JUnit has not started the server yet, or has already closed it
+     * @throws UncheckedIOException if the server cannot be started
      */
     public synchronized EmbeddedCairn server() {
-        if (server == null) {
-            throw new IllegalStateException("the server runs only during tests and their lifecycle methods;"
-                    + " register the extension with @RegisterExtension, on a static field if @BeforeAll needs it");
+        try {
+            return started();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e.getMessage(), e);
         }
-        return server;
     }
 
     @Override
@@ -66,12 +78,12 @@ public final class CairnExtension
 
     @Override
     public void afterEach(ExtensionContext context) throws IOException {
-        release(context);
+        release(context.getUniqueId());
     }
 
     @Override
     public void afterAll(ExtensionContext context) throws IOException {
-        release(context);
+        release(context.getUniqueId());
     }
 
     @Override
@@ -84,18 +96,42 @@ public final class CairnExtension
         return server();
     }
 
-    private synchronized void acquire(ExtensionContext context) throws IOException {
+    private synchronized EmbeddedCairn started() throws IOException {
         if (server == null) {
             server = builder.start();
         }
-        users.add(context.getUniqueId());
+        return server;
     }
 
-    private synchronized void release(ExtensionContext context) throws IOException {
-        if (users.remove(context.getUniqueId()) && users.isEmpty()) {
-            EmbeddedCairn finished = server();
+    private synchronized void acquire(ExtensionContext context) throws IOException {
+        ExtensionContext root = context.getRoot();
+        if (isKept && users.add(root.getUniqueId())) {
+            root.getStore(ExtensionContext.Namespace.create(this)).put(Run.class, new Run(root.getUniqueId()));
+        }
+        users.add(context.getUniqueId());
+        started();
+    }
+
+    private synchronized void release(String user) throws IOException {
+        EmbeddedCairn finished = server;
+        if (users.remove(user) && users.isEmpty() && finished != null) {
             server = null;
             finished.close();
+        }
+    }
+
+    /** JUnit closes this when its run ends. Before version 5.13 it closes only a {@code CloseableResource}. */
+    @SuppressWarnings("deprecation")
+    private final class Run implements AutoCloseable, ExtensionContext.Store.CloseableResource {
+        private final String id;
+
+        Run(String id) {
+            this.id = id;
+        }
+
+        @Override
+        public void close() throws IOException {
+            release(id);
         }
     }
 }

@@ -3,7 +3,6 @@ package io.cairn.junit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.embedded.EmbeddedCairn;
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -32,9 +32,23 @@ class CairnExtensionIT {
         }
     }
 
-    @Test
-    void unregisteredExtensionHasNoServer() {
-        assertThrows(IllegalStateException.class, new CairnExtension()::server);
+    /** JUnit creates such an instance before it calls the extension. */
+    @Nested
+    @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+    @ExtendWith(CairnExtension.class)
+    class InConstructor {
+        private final EmbeddedCairn first;
+
+        InConstructor(EmbeddedCairn server) {
+            first = server;
+            SERVERS.add(server);
+        }
+
+        @Test
+        void startsOnFirstUse(EmbeddedCairn server) {
+            assertSame(first, server);
+            assertTrue(server.isRunning());
+        }
     }
 
     @Nested

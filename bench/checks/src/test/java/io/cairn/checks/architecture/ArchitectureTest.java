@@ -613,7 +613,7 @@ class ArchitectureTest {
                 .that()
                 .resideOutsideOfPackages(Module.BENCH.packages(), "io.cairn.wal.time")
                 .and()
-                .haveNameNotMatching(".*\\.(Server|BackupTool|LogCommand.*|EngineOptions|EngineSettings)")
+                .haveNameNotMatching(".*\\.(Server|Instance.*|BackupTool|LogCommand.*|EngineOptions|EngineSettings)")
                 .and()
                 .haveNameNotMatching(".*\\.(RestoredData|FileCommands)") // for tools that run without a server
                 .and()

@@ -44,7 +44,7 @@ final class ExampleRunner implements AutoCloseable {
             "it runs the tests or the benchmarks",
             "\\bhelm (install|upgrade) ",
             "it needs Kubernetes, and ChartIT covers it",
-            "EmbeddedCairn",
+            "EmbeddedCairn|<dependency>",
             "it is Java, and ExampleIT covers it",
             "^(\\$ )?redis-cli repair",
             "it needs a corrupt store, and RepairIT covers it",

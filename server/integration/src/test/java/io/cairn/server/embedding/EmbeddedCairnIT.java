@@ -16,9 +16,11 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -111,6 +113,73 @@ class EmbeddedCairnIT {
             client.call("SET", "key", "x".repeat(8 << 20));
             primary.close();
             Await.awaitText(":" + (8 << 20), () -> call(replica, "STRLEN", "key"));
+        }
+    }
+
+    @Test
+    void advancingTheClockExpiresKeysOnPrimaryAndReplica() throws IOException {
+        try (EmbeddedCairn primary = EmbeddedCairn.builder().start();
+                EmbeddedCairn replica =
+                        EmbeddedCairn.builder().replicaOf(primary).start()) {
+            call(primary, "SET", "short", "value", "EX", "86400");
+            call(primary, "SET", "long", "value", "EX", "864000");
+            Await.awaitText(":2\r\n", () -> call(replica, "DBSIZE"));
+            primary.advanceClock(Duration.ofDays(2));
+            for (EmbeddedCairn server : List.of(replica, primary)) {
+                assertEquals("$-1\r\n", call(server, "GET", "short"));
+                assertEquals("$5\r\nvalue\r\n", call(server, "GET", "long"));
+            }
+            primary.advanceClock(Duration.ofDays(9));
+            Await.awaitText(":0\r\n", () -> call(replica, "DBSIZE"));
+            assertFails(IllegalArgumentException.class, "PT-1S", () -> primary.advanceClock(Duration.ofSeconds(-1)));
+            assertFails(
+                    IllegalArgumentException.class,
+                    "1,000 years",
+                    () -> primary.advanceClock(Duration.ofSeconds(Long.MAX_VALUE)));
+        }
+    }
+
+    @Test
+    void replicaUsesThePasswordOfItsPrimary() throws IOException {
+        try (EmbeddedCairn primary = with("requirepass", "former")
+                        .directive("REQUIREPASS", "a secret")
+                        .start();
+                EmbeddedCairn replica =
+                        EmbeddedCairn.builder().replicaOf(primary).start();
+                EmbeddedCairn explicit =
+                        with("masterauth", "other").replicaOf(primary).start()) {
+            Await.awaitText("up", () -> info(replica, "master_link_status"));
+            assertTrue(call(explicit, "CONFIG", "GET", "masterauth").endsWith("other\r\n"));
+        }
+    }
+
+    @Test
+    void clusterOfOneNodeIsReadyAlsoAfterARestart() throws IOException {
+        EmbeddedCairn.Builder builder = EmbeddedCairn.builder().cluster().directory(directory);
+        for (int start = 1; start <= 2; start++) {
+            try (EmbeddedCairn server = builder.start()) {
+                assertEquals(":" + start + "\r\n", call(server, "INCR", "starts"));
+                assertTrue(call(server, "MGET", "a", "b").startsWith("-CROSSSLOT"));
+                String slots = call(server, "CLUSTER", "SLOTS");
+                assertTrue(slots.contains(":16383\r\n") && slots.contains("127.0.0.1\r\n:" + server.port()), slots);
+            }
+        }
+        assertFails(
+                IOException.class,
+                "cluster-enabled yes",
+                with("cluster-enabled", "no").cluster()::start);
+    }
+
+    @Test
+    void refusesADirectoryThatRocksDbWouldMisspell() throws IOException {
+        Path emoji = directory.resolve("data" + Character.toString(0x1F600));
+        assertFails(IOException.class, "above U+FFFF", EmbeddedCairn.builder().directory(emoji)::start);
+        try (Stream<Path> entries = Files.list(directory)) {
+            assertEquals(List.of(emoji), entries.toList());
+        }
+        Path link = Files.createSymbolicLink(directory.resolve("link"), emoji);
+        try (EmbeddedCairn server = EmbeddedCairn.builder().directory(link).start()) {
+            assertEquals("+OK\r\n", call(server, "SAVE"));
         }
     }
 
