@@ -44,15 +44,14 @@ final class Certificates {
             return parse(CertificateFactory.getInstance("X.509"), der);
         } catch (CertificateException strict) {
             // RFC 5280 forbids an empty issuer, but OpenSSL accepts it and the self-signed issuer of cert-manager
-            // produces it. A system property would also affect a program that embeds the server.
-            Properties.setThreadOverride(Properties.X509_ALLOW_EMPTY_ISSUER_CERT, true);
+            // produces it. The property is set only when needed, because it also affects a program that embeds the
+            // server.
+            System.setProperty(Properties.X509_ALLOW_EMPTY_ISSUER_CERT, "true");
             try {
                 return parse(CertificateFactory.getInstance("X.509", lenientProvider()), der);
             } catch (CertificateException e) {
                 strict.addSuppressed(e);
                 throw strict;
-            } finally {
-                Properties.removeThreadOverride(Properties.X509_ALLOW_EMPTY_ISSUER_CERT);
             }
         }
     }
