@@ -14,19 +14,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import redis.clients.jedis.Jedis;
-import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /**
  * Checks that two nodes with full caches stay within their memory limits during a full resync, while clients write and
- * read values of nearly the largest size.
+ * read values of nearly the largest size. These clients must wait for memory; a disconnection fails the run.
  *
  * <p><i>Confined to the main thread.</i>
  */
 record MemoryPressure(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Group strings) {
     private static final int LARGE_CLIENTS = 6;
 
-    /** A value can have a quarter of the heap. */
-    private static final int HEAP_SHARE = 5;
+    /** A request can have half of the heap budget for clients. */
+    private static final double BUDGET_SHARE = 0.45;
 
     /** Values of this size, half as many as would fill the memory, fill the row cache. */
     private static final int FILL_BYTES = 8 << 10;
@@ -47,16 +46,18 @@ record MemoryPressure(Testbed testbed, SlowDisk disk, Node.Clients clients, Data
                     node.complete(clients, (testbed.megabytes() << 18) / BLOCK_BYTES, strings.gets());
                     testbed.print("before", "%s", describe(node));
                 }
-                long requests = resyncUnderLargeRequests(primary, replica);
-                testbed.print("large requests", "%,d; %d clients evicted", requests, evictedClients(primary.server()));
+                long budget = ReplicationPair.number(primary.server(), "stats", "clients_heap_max");
+                int bytes = (int) Math.min(256 << 20, BUDGET_SHARE * (double) budget);
+                long requests = resyncUnderLargeRequests(primary, replica, bytes);
+                testbed.print("large requests", "%,d with values of up to %.1f MB", requests, bytes / 1e6);
                 testbed.print("primary", "%s", describe(primary));
                 testbed.print("replica", "%s", describe(replica));
             }
         });
     }
 
-    private long resyncUnderLargeRequests(Node primary, Node replica) throws IOException, InterruptedException {
-        int bytes = (int) Math.min(256 << 20, number(primary, "memory_heap_target") / HEAP_SHARE);
+    private long resyncUnderLargeRequests(Node primary, Node replica, int bytes)
+            throws IOException, InterruptedException {
         AtomicBoolean done = new AtomicBoolean();
         List<CompletableFuture<Long>> writers = new ArrayList<>();
         for (int i = 0; i < LARGE_CLIENTS; i++) {
@@ -86,28 +87,16 @@ record MemoryPressure(Testbed testbed, SlowDisk disk, Node.Clients clients, Data
         byte[] value = new byte[bytes];
         new SplittableRandom(client).nextBytes(value);
         long requests = 0;
-        while (!done.get()) {
-            long evicted = evictedClients(server);
-            try (Jedis jedis = server.client()) {
-                for (; !done.get(); requests += 2) {
-                    // An element takes more memory than a string, which is stored in chunks.
-                    jedis.hset(key, key, value);
-                    if (!Arrays.equals(value, jedis.hget(key, key))) {
-                        throw new IllegalStateException("a large value has changed");
-                    }
-                }
-            } catch (JedisConnectionException e) {
-                // The server keeps its memory limit by disconnecting the client with the largest buffers.
-                if (evictedClients(server) == evicted) {
-                    throw e;
+        try (Jedis jedis = server.client()) {
+            for (; !done.get(); requests += 2) {
+                // An element takes more memory than a string, which is stored in chunks.
+                jedis.hset(key, key, value);
+                if (!Arrays.equals(value, jedis.hget(key, key))) {
+                    throw new IllegalStateException("a large value has changed");
                 }
             }
         }
         return requests;
-    }
-
-    private static long evictedClients(ServerProcess server) {
-        return Long.parseLong(Objects.requireNonNull(server.info("stats", "evicted_clients")));
     }
 
     private static String describe(Node node) throws IOException, InterruptedException {

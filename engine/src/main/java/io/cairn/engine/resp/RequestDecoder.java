@@ -395,11 +395,11 @@ public final class RequestDecoder {
 
     /** Stops before an argument that needs a memory grant. */
     private void stop(int bytes) {
-        if (requestBytes > maxRequestBytes) {
-            throw new RequestTooLargeException();
-        }
-        if (heapBytes > maxAllowedBytes) {
-            throw new ProtocolException("too big request: the server has heap for " + maxAllowedBytes + " bytes");
+        if (requestBytes > maxRequestBytes || heapBytes > maxAllowedBytes) {
+            heapBytes -= bytes; // the refused argument is never allocated, so it must not count as received
+            throw requestBytes > maxRequestBytes
+                    ? new RequestTooLargeException()
+                    : new ProtocolException("too big request: the server has heap for " + maxAllowedBytes + " bytes");
         }
         bodyBytes = bytes;
         bodyFilled = 0;

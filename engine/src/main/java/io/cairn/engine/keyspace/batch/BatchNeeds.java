@@ -252,6 +252,22 @@ public final class BatchNeeds {
         throw new WouldBlockException(new Heap(needed));
     }
 
+    /**
+     * Requires a reservation that covers a finished reply. Rows that are already on the heap are read without one, but
+     * a reply keeps their contents there until the client has received it. A reply that exceeds the budget needs all of
+     * the budget.
+     *
+     * @throws WouldBlockException if the command has not been granted enough; it must be aborted
+     */
+    public void requireHeapForReply(long bytes) {
+        if (bytes > SMALL_BYTES) {
+            long needed = Math.min(bytes, maxHeapBytes());
+            if (needed > givenHeapBytes || !batch.mayWaitForDisk()) {
+                throw new WouldBlockException(new Heap(needed));
+            }
+        }
+    }
+
     /** Returns the heap granted to each command for large values. */
     public long givenBytes() {
         return givenHeapBytes;

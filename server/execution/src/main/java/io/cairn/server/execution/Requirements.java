@@ -32,6 +32,11 @@ public final class Requirements {
         return entry.is(Flag.WRITE) || entry.is(Flag.MAY_REPLICATE) || entry.is(Flag.RUNS_SCRIPT) || isExec(entry);
     }
 
+    /** Whether the command can return stored values. EXEC is excluded, because it reserves heap for its replies itself. */
+    boolean repliesWithData(CommandTable.Entry entry) {
+        return entry.is(Flag.READONLY) || entry.is(Flag.WRITE) || entry.is(Flag.RUNS_SCRIPT);
+    }
+
     /** Whether the command is declared to write. A script may write even if this is false. */
     boolean writes(Session session, CommandTable.Entry entry) {
         return entry.is(Flag.WRITE) || isExec(entry) && session.transaction().writes();

@@ -50,7 +50,8 @@ final class TransactionReplies {
         return Reply.array(replies);
     }
 
-    private static long heapBytes(Reply reply) {
+    /** Returns the heap that a reply holds. */
+    static long heapBytes(Reply reply) {
         if (reply instanceof Reply.Bulk bulk) {
             return (long) bulk.to() - bulk.from() + HeapReservation.CHUNK_BYTES;
         } else if (reply instanceof Reply.Array array) {

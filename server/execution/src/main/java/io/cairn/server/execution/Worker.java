@@ -275,6 +275,9 @@ public final class Worker implements Committer {
             }
             Call call = new Call(batch, db, args, session);
             reply = CommandRunner.call(entry.command(), call);
+            if (batch.cycle() == cycle && requirements.repliesWithData(entry)) { // a commit cannot be rolled back
+                batch.needs().requireHeapForReply(TransactionReplies.heapBytes(reply));
+            }
             if (serving.endUnit(mark)) {
                 author = null; // NOLOOP must not hide the writes of the clients that were served
             }

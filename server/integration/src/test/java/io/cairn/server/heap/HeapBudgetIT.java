@@ -19,6 +19,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests large requests and replies with a heap budget of 8 MiB, which fits one request of 4 MiB or 100,000 elements.
@@ -200,6 +202,19 @@ final class HeapBudgetIT {
         }
     }
 
+    /** The announced length exceeds the limit of the client buffers, but nothing has been allocated for it. */
+    @Test
+    void refusedRequestGetsItsErrorInsteadOfAnEviction() throws IOException {
+        try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
+                RawClient wire = server.connect();
+                RawClient other = server.connect()) {
+            assertEquals(
+                    "-ERR Protocol error: too big request: the server has heap for 4194304 bytes\r\n(closed)",
+                    wire.exchange("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$100000000\r\n"));
+            other.await("stats", "evicted_clients:0");
+        }
+    }
+
     @Test
     void snapshotReadsLargeRowsWithoutAReservation() throws IOException {
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);
@@ -227,6 +242,46 @@ final class HeapBudgetIT {
             assertEquals("+OK\r\n", one.reply());
             assertEquals(REPLY, one.call("GET", "a"));
             other.await("stats", NOBODY);
+        }
+    }
+
+    /** No disk read reserves heap for these replies. {@code %} stands for the large value. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "HSET k f %   | HGET k f",
+                "HSET k f %   | HGETALL k",
+                "HSET k f %   | EVAL return{redis.call(ARGV[1],KEYS[1],ARGV[2])} 1 k HGET f",
+                "RPUSH k %    | LPOP k",
+                "SADD k %     | SMEMBERS k",
+                "ZADD k 1 %   | ZPOPMIN k",
+                "XADD k * f % | XRANGE k - +"
+            })
+    void aLargeReplyFromRowsOnTheHeapWaitsForTheBudget(String write, String read) throws IOException {
+        try (RunningServer server = RunningServer.inMemory(SPARE_CAPACITY);
+                RawClient holder = server.connect();
+                RawClient reader = server.connect();
+                RawClient other = server.connect()) {
+            other.call(write.replace("%", VALUE).split(" "));
+            sendHalf(holder, "a");
+            other.await("stats", ONE);
+            reader.send(RawClient.request(read.split(" ")));
+            other.await("stats", waiting(1));
+            sendOtherHalf(holder, "a");
+            assertEquals("+OK\r\n", holder.reply());
+            assertTrue(reader.reply().contains(REPLY));
+            other.await("stats", NOBODY);
+        }
+    }
+
+    @Test
+    void aReplyFromRowsOnTheHeapMayExceedTheBudget() throws IOException {
+        try (RunningServer server = RunningServer.inMemory(SPARE_CAPACITY);
+                RawClient client = server.connect()) {
+            assertEquals(":1\r\n", client.call("HSET", "h", "f", VALUE));
+            assertTrue(client.call("HMGET", "h", "f", "f", "f").equals("*3\r\n" + REPLY.repeat(3)));
+            client.await("stats", NOBODY);
         }
     }
 

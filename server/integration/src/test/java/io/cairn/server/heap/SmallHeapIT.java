@@ -179,6 +179,24 @@ final class SmallHeapIT {
         }
     }
 
+    /** The element is on the heap, so no disk read reserves memory for the replies. */
+    @Test
+    void noClientIsEvictedForReadingALargeElement() throws Exception {
+        kill();
+        data = Files.createDirectory(directory.resolve("memory"));
+        start(List.of(), List.of("--engine", "memory"));
+        String value = "v".repeat(5 << 20);
+        try (RespClient client = new RespClient(port)) {
+            client.call("HSET", "hash", "field", value);
+        }
+        List<String> replies = all((client, number) ->
+                client.call("HGET", "hash", "field").toString().contains(value));
+        assertEquals(List.of("true"), replies.stream().distinct().toList());
+        try (RawClient wire = new RawClient(port)) {
+            wire.await("stats", "evicted_clients:0");
+        }
+    }
+
     /** None of these is large by itself. */
     @Test
     void writesManyMediumValuesAtOnce() throws Exception {
