@@ -68,7 +68,8 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         this.access = new KeyspaceAccess(context, owner, mayWaitForDisk, held, dryRun);
         this.log = new BatchEffects(new WalBuffer(!mayWaitForDisk));
         this.mode = new BatchMode(context);
-        this.rowAccess = new RowAccess(access, mode, rows, metaIndex, undo, trash, needs, this::holdsAllKeys);
+        this.rowAccess = new RowAccess(
+                access, mode, rows, metaIndex, undo, trash, needs, this::holdsAllKeys, new ParallelReads(context)::run);
         this.isolation = new Isolation(this, context.latestReadMicros);
         this.events = new BatchEvents(context);
         this.dependencies = new BatchDependencies(context.committed(), metas, layout);

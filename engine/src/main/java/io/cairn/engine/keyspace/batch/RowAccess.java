@@ -11,8 +11,11 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +36,7 @@ public final class RowAccess {
     private final DroppedVersions trash;
     private final BatchNeeds needs;
     private final BooleanSupplier holdsAllKeys;
+    private final Consumer<List<Runnable>> inParallel;
 
     RowAccess(
             KeyspaceAccess access,
@@ -42,7 +46,8 @@ public final class RowAccess {
             UndoLog undo,
             DroppedVersions trash,
             BatchNeeds needs,
-            BooleanSupplier holdsAllKeys) {
+            BooleanSupplier holdsAllKeys,
+            Consumer<List<Runnable>> inParallel) {
         this.access = access;
         this.mode = mode;
         this.rows = rows;
@@ -51,6 +56,7 @@ public final class RowAccess {
         this.trash = trash;
         this.needs = needs;
         this.holdsAllKeys = holdsAllKeys;
+        this.inParallel = inParallel;
     }
 
     /** A row of ROWS, SCORES or SYSTEM as the batch sees it, or null. The array must not be changed. */
@@ -59,6 +65,33 @@ public final class RowAccess {
         byte[] own = rows.of(family).find(key);
         byte[] row = own == null ? access.row(family, key, false) : own;
         return row == RowChanges.DELETED ? null : row;
+    }
+
+    /** Like {@link #get} for several small rows of ROWS. Those that are not in memory are read in parallel. */
+    public List<byte @Nullable []> getAll(List<byte[]> keys) {
+        if (keys.size() > 1
+                && access.readOptions().mayWait()
+                && access.keyspace().readPool() != null) {
+            prefetch(keys);
+        }
+        List<byte @Nullable []> found = new ArrayList<>(keys.size());
+        keys.forEach(key -> found.add(get(Family.ROWS, key)));
+        return found;
+    }
+
+    private void prefetch(List<byte[]> keys) {
+        RowStore store = access.keyspace().store();
+        List<Runnable> reads = new ArrayList<>();
+        for (byte[] key : keys) {
+            try {
+                if (rows.of(Family.ROWS).find(key) == null) {
+                    store.get(Family.ROWS, key, ReadOptions.MEMORY);
+                }
+            } catch (WouldBlockException e) {
+                reads.add(() -> store.get(Family.ROWS, key, ReadOptions.PREFETCH));
+            }
+        }
+        inParallel.accept(reads);
     }
 
     /**

@@ -3,9 +3,7 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.Keyspace;
-import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.SplitRow;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
@@ -26,10 +24,12 @@ import java.util.function.Predicate;
  */
 public final class RowPrefetcher {
     private final EngineContext context;
+    private final ParallelReads parallel;
     private final Deque<DryRunner> idleRunners = new ConcurrentLinkedDeque<>();
     /** Creates a prefetcher for the current keyspace of a context. */
     public RowPrefetcher(EngineContext context) {
         this.context = context;
+        this.parallel = new ParallelReads(context);
     }
 
     /** Whether the current store reads from a disk. Otherwise there is nothing to prefetch. */
@@ -78,24 +78,11 @@ public final class RowPrefetcher {
 
     /** Starts reads on a pool thread. */
     public Prefetch start(Runnable reads) {
-        Prefetch prefetch = new Prefetch(reads);
-        ReadPool pool = context.keyspace().readPool();
-        if (pool != null) {
-            pool.threads().add(prefetch::run, concurrency());
-        }
-        return prefetch;
+        return parallel.start(reads);
     }
 
     /** Performs reads on this thread and on the pool, and waits for them. Only a few are queued at a time. */
     public void runInParallel(List<Runnable> reads) {
-        int max = concurrency();
-        Deque<Prefetch> started = new ArrayDeque<>();
-        for (int i = 0; i < reads.size(); i++) {
-            if (started.size() == max) {
-                started.remove().await();
-            }
-            started.add(i == reads.size() - 1 ? new Prefetch(reads.get(i)) : start(reads.get(i)));
-        }
-        started.descendingIterator().forEachRemaining(Prefetch::await); // the pool takes them from the other end
+        parallel.run(reads);
     }
 }
