@@ -26,6 +26,7 @@ import io.cairn.engine.replay.ReplicaWalWriter;
 import io.cairn.engine.replay.UnconfirmedTail;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.WalIdentity;
@@ -95,6 +96,15 @@ public final class Engine implements Closeable {
         this.reopener = new StorageReopener(active, replacer, options.clock());
         this.repair = new Repair(data, active, replacer, options.clock());
         this.storageWatch = new StorageWatch(context, janitor::hasSpaceAsPrimary, CommitLog::isSyncing);
+        context.admission().capacity(this::capacityBytes);
+    }
+
+    private long capacityBytes() {
+        long limit = options.memory()
+                ? eviction.settings().maxBytes()
+                : janitor.diskEvictor().effectiveMaxBytes();
+        long medium = options.memory() ? MemoryBudget.maxDatasetBytes() : active.totalBytes();
+        return limit > 0 ? Math.min(limit, medium) : medium;
     }
 
     /**

@@ -91,6 +91,7 @@ public final class Replication {
                         settings,
                         (donor, address) -> context.snapshots().execute(() -> beginFetch(donor, address))));
         feeds.reportTo(leader);
+        engine.context().admission().typeCheck(type -> feeds.refusal(type, voter));
         engine.context()
                 .admission()
                 .throttleCheck(() -> throttle.isOn()

@@ -219,6 +219,15 @@ public final class ActiveGeneration {
         }
     }
 
+    /** Returns the size of the data directory's file system in bytes. */
+    public long totalBytes() {
+        try {
+            return data.totalBytes();
+        } catch (IOException e) {
+            throw new StorageException("size of the file system of " + data.root() + " could not be read", e);
+        }
+    }
+
     /** Closes the active generation, if one has been recovered. */
     public void close() throws IOException {
         Generation last = generation;

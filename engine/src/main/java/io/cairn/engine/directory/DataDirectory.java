@@ -1,5 +1,6 @@
 package io.cairn.engine.directory;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.wal.LocalFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -50,6 +51,9 @@ import org.slf4j.LoggerFactory;
  *   temp-gen-000007.*    a file of that generation that is being written
  * </pre>
  *
+ * <p>From the first use of a module type on, CURRENT has format 2, and ends with the name of the newest such type. That
+ * is never undone, because rollback points, the WAL or a replaced generation may still hold its values.
+ *
  * <p>A generation becomes current when a new CURRENT is renamed over the old one. Anything else that a crash leaves
  * behind is deleted at the next open. The first generation is recorded in CURRENT before it is created, so a crash
  * cannot produce a generation without a CURRENT file, and such a directory is rejected.
@@ -63,6 +67,7 @@ public final class DataDirectory implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final String CURRENT = "CURRENT";
     private static final String FORMAT = "cairn 1 ";
+    private static final String MODULE_FORMAT = "cairn 2 ";
     private static final String GENERATION = "gen-";
     private static final String TEMPORARY = "temp-";
     private static final String REPLACED = "replaced";
@@ -109,6 +114,8 @@ public final class DataDirectory implements Closeable {
     private final Path root;
     private final Closeable lock;
     private volatile @Nullable FileStore fileSystem; // cached, since the lookup reads the whole mount table
+
+    private ValueType newestType = ValueType.BASELINE; // the newest that CURRENT has named; guarded by this
 
     private DataDirectory(Path root, Closeable lock) {
         this.root = root;
@@ -292,7 +299,7 @@ public final class DataDirectory implements Closeable {
 
     /** Reads CURRENT, or returns null if the directory holds no data yet. */
     @Nullable
-    public Current current() throws IOException {
+    public synchronized Current current() throws IOException {
         Path file = root.resolve(CURRENT);
         if (!Files.exists(file)) {
             List<Path> generations = generations();
@@ -304,12 +311,13 @@ public final class DataDirectory implements Closeable {
         }
         String line = Files.readString(file, StandardCharsets.ISO_8859_1).strip(); // decodes any corrupt bytes
         String[] words = line.split(" ", -1);
-        if (words.length > 1 && words[0].equals("cairn") && !words[1].equals("1")) {
+        if (words.length > 1 && words[0].equals("cairn") && !words[1].matches("[12]")) {
             throw new IOException("file " + file + " has format " + words[1]
-                    + ", this version reads 1: use the version of Cairn that wrote it. If there is none, the file is corrupt: "
+                    + ", this version reads 1 and 2: use the version of Cairn that wrote it. If there is none, the file is corrupt: "
                     + howToRestoreCurrent());
         }
-        Stage stage = words.length == 4 ? Stage.of(words[3]) : null;
+        boolean namesType = words.length > 1 && words[1].equals("2");
+        Stage stage = words.length == (namesType ? 5 : 4) ? Stage.of(words[3]) : null;
         if (stage == null || !words[0].equals("cairn") || !words[2].matches(GENERATION + "[0-9]+")) {
             throw new IOException("file " + file + " is corrupt, it contains \"" + line.replaceAll("[^ -~]", "?")
                     + "\": " + howToRestoreCurrent());
@@ -319,7 +327,24 @@ public final class DataDirectory implements Closeable {
                     + ": put it back, or move the directory away and resynchronize from another node. If the file is corrupt, "
                     + howToRestoreCurrent());
         }
+        ValueType type = namesType ? ValueType.ofModule(words[4]) : ValueType.BASELINE;
+        if (type == null) {
+            throw new IOException("file " + file + " names the type " + words[4].replaceAll("[^ -~]", "?")
+                    + ", which this version does not have: use the version of Cairn that wrote it. If there is none,"
+                    + " the file is corrupt: " + howToRestoreCurrent());
+        }
+        newestType = newestType.max(type);
         return new Current(words[2], stage);
+    }
+
+    /** Durably records in CURRENT that a type is about to be used. Returns the newest type that it names. */
+    synchronized ValueType recordType(ValueType type) throws IOException {
+        Current current = type.isNewerThan(newestType) ? current() : null;
+        if (current != null && type.isNewerThan(newestType)) {
+            write(CURRENT, line(current.generation(), current.stage(), type));
+        }
+        newestType = newestType.max(type);
+        return newestType;
     }
 
     /** If there are several generations, the oldest was in use and the others were still being received. */
@@ -333,25 +358,23 @@ public final class DataDirectory implements Closeable {
     }
 
     /** Durably records the current generation and its stage. */
-    public void current(String generation, Stage stage) throws IOException {
+    public synchronized void current(String generation, Stage stage) throws IOException {
         if (stage != Stage.MAKING) {
             LocalFiles.sync(root.resolve(generation));
         }
-        writeCurrent(generation, stage);
+        write(CURRENT, line(generation, stage, newestType));
     }
 
-    private void writeCurrent(String generation, Stage stage) throws IOException {
-        write(CURRENT, line(generation, stage));
-    }
-
-    private static String line(String generation, Stage stage) {
-        return FORMAT + generation + " " + stage.word() + "\n";
+    private static String line(String generation, Stage stage, ValueType newest) {
+        return newest == ValueType.BASELINE
+                ? FORMAT + generation + " " + stage.word() + "\n"
+                : MODULE_FORMAT + generation + " " + stage.word() + " " + newest.typeName() + "\n";
     }
 
     /** Returns whether CURRENT on the disk records this generation and stage. */
-    boolean isCurrent(String generation, Stage stage) throws IOException {
+    synchronized boolean isCurrent(String generation, Stage stage) throws IOException {
         return LocalFiles.hasContent(
-                root.resolve(CURRENT), line(generation, stage).getBytes(StandardCharsets.UTF_8));
+                root.resolve(CURRENT), line(generation, stage, newestType).getBytes(StandardCharsets.UTF_8));
     }
 
     /** Returns whether the node has ever stored the state of a quorum group here. */
@@ -363,10 +386,10 @@ public final class DataDirectory implements Closeable {
      * Durably records that the current generation is to be kept once another one has replaced it. The record is the
      * data directory that will receive the generation, with only its CURRENT file.
      */
-    public void announceReplaced(String generation, long wallMillis) throws IOException {
+    public synchronized void announceReplaced(String generation, long wallMillis) throws IOException {
         String name = REPLACED_TIME.format(Instant.ofEpochMilli(wallMillis)) + "-" + generation;
         Path target = Files.createDirectories(root.resolve(REPLACED).resolve(name));
-        unlocked(target).writeCurrent(generation, Stage.REPLICA);
+        unlocked(target).write(CURRENT, line(generation, Stage.REPLICA, newestType));
         LocalFiles.sync(root.resolve(REPLACED));
         LocalFiles.sync(root);
     }
@@ -603,12 +626,21 @@ public final class DataDirectory implements Closeable {
 
     /** Returns the free space of the file system in bytes. */
     long usableBytes() throws IOException {
+        return fileSystem().getUsableSpace();
+    }
+
+    /** Returns the size of the file system in bytes. */
+    long totalBytes() throws IOException {
+        return fileSystem().getTotalSpace();
+    }
+
+    private FileStore fileSystem() throws IOException {
         FileStore found = fileSystem;
         if (found == null) {
             found = Files.getFileStore(root);
             fileSystem = found;
         }
-        return found.getUsableSpace();
+        return found;
     }
 
     @Override

@@ -91,6 +91,7 @@ public final class Loader implements EntrySink {
 
     @Override
     public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) throws IOException {
+        state.uses(type);
         put(db, key, DataTypes.module(type).load(value, expireAtMillis, this::newVersion, this::putRow));
     }
 

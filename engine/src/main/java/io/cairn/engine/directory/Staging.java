@@ -416,6 +416,7 @@ public final class Staging implements Closeable {
 
     private void publish(DataDirectory.Stage stage) throws IOException {
         Objects.requireNonNull(store, "the rows are not open").flush();
+        data.recordType(state().newestType());
         createWal();
         closeFiles();
         phase = Phase.PUBLISHED;

@@ -1,5 +1,7 @@
 package io.cairn.engine.entry;
 
+import java.nio.ByteBuffer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,19 +17,47 @@ public enum ValueType {
     ZSET("zset", 3, 5, true),
     HASH("hash", 4, 4, true),
     STREAM("stream", 5, 15, false),
-    JSON("ReJSON-RL", 6, ValueType.RDB_MODULE, false);
+    JSON("ReJSON-RL", 6, "ReJSON", "json.");
 
     /** The RDB type of all values that are transferred as a {@link ModuleValue}. */
     public static final int RDB_MODULE = 7;
 
+    /**
+     * The last type that every release supports. A release that supports a type supports all earlier ones, so the newest
+     * type in a data directory or a replication stream says which releases can read it.
+     */
+    public static final ValueType BASELINE = STREAM;
+
     private static final ValueType[] BY_CODE = values();
+
+    /** The last type that this release supports. */
+    public static final ValueType NEWEST = BY_CODE[BY_CODE.length - 1];
+
+    private static final List<ValueType> MODULES = List.of(BY_CODE).subList(BASELINE.code + 1, BY_CODE.length);
+
+    /** The index of the payload among the arguments of RESTORE. */
+    private static final int PAYLOAD = 3;
+
+    /** The payload of a module value starts with the RDB type, a length prefix and the {@link ModuleId}. */
+    private static final int MODULE_ID_AT = 2;
 
     private final String typeName;
     private final int code;
     private final int rdbType;
     private final boolean hasMembers;
+    private final String module;
+    private final String commandPrefix;
 
     ValueType(String typeName, int code, int rdbType, boolean hasMembers) {
+        this(typeName, code, rdbType, hasMembers, "", "");
+    }
+
+    /** Declares a module type, with the name of its module and the prefix of its commands in lower case. */
+    ValueType(String typeName, int code, String module, String commandPrefix) {
+        this(typeName, code, RDB_MODULE, false, module, commandPrefix);
+    }
+
+    ValueType(String typeName, int code, int rdbType, boolean hasMembers, String module, String commandPrefix) {
         if (code != ordinal()) {
             throw new AssertionError("value types must be declared in the order of their codes");
         }
@@ -35,6 +65,8 @@ public enum ValueType {
         this.code = code;
         this.rdbType = rdbType;
         this.hasMembers = hasMembers;
+        this.module = module;
+        this.commandPrefix = commandPrefix;
     }
 
     /** Returns the name that the TYPE command reports, which for a module type is also its name in an RDB file. */
@@ -55,6 +87,56 @@ public enum ValueType {
     /** Returns whether a large value has one row per member, which commands find by its hash. */
     public boolean hasMembers() {
         return hasMembers;
+    }
+
+    /** Returns the name of the Redis module that has this type, or an empty string for a built-in type of Redis. */
+    public String module() {
+        return module;
+    }
+
+    /** Returns whether this type was added after another. */
+    public boolean isNewerThan(ValueType other) {
+        return code > other.code;
+    }
+
+    /** Returns the later of this type and another. */
+    public ValueType max(ValueType other) {
+        return other.isNewerThan(this) ? other : this;
+    }
+
+    /** Returns the module types. */
+    public static List<ValueType> modules() {
+        return MODULES;
+    }
+
+    /**
+     * Returns the type that a server must support to execute a command: the module type to which the command belongs or
+     * whose value it restores, and otherwise {@link #BASELINE}. The first ten bytes of each argument suffice.
+     */
+    public static ValueType requiredBy(byte[]... args) {
+        for (int code = BASELINE.code + 1; code < BY_CODE.length; code++) {
+            if (startsWith(args[0], BY_CODE[code].commandPrefix)) {
+                return BY_CODE[code];
+            }
+        }
+        if (args.length <= PAYLOAD || !startsWith(args[0], "restore")) {
+            return BASELINE;
+        }
+        byte[] payload = args[PAYLOAD];
+        ValueType restored = payload.length >= MODULE_ID_AT + Long.BYTES && payload[0] == RDB_MODULE
+                ? ofModule(ModuleId.of(ByteBuffer.wrap(payload).getLong(MODULE_ID_AT))
+                        .name())
+                : null;
+        return restored == null ? BASELINE : restored;
+    }
+
+    private static boolean startsWith(byte[] name, String lowerCase) {
+        int matched = 0;
+        while (matched < Math.min(name.length, lowerCase.length())
+                && (name[matched] | 0x20) == lowerCase.charAt(matched)) {
+            matched++;
+        }
+        return matched == lowerCase.length();
     }
 
     /** Returns the type for a meta row's code. */

@@ -1,5 +1,6 @@
 package io.cairn.engine.replay;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.StorageException;
@@ -26,6 +27,7 @@ public final class ReplicaWalWriter {
     private final BooleanSupplier isCurrent;
 
     private @Nullable Keyspace partsOf;
+    private ValueType newestType = ValueType.BASELINE;
 
     /**
      * @param logged called after each appended record
@@ -37,6 +39,11 @@ public final class ReplicaWalWriter {
         this.isCurrent = isCurrent;
     }
 
+    /** Sets the newest type that the commands of the next record {@linkplain ValueType#requiredBy require}. */
+    public void newestType(ValueType type) {
+        newestType = type;
+    }
+
     /**
      * Appends complete atomic units as one record.
      *
@@ -45,7 +52,8 @@ public final class ReplicaWalWriter {
      * @throws StorageException if the append fails; none of the units is in the WAL then
      */
     public void append(ByteBuffer units, int dbAfter) {
-        context.shared(() -> current().receive(units, dbAfter, context.clock().wallMillis()));
+        context.shared(() ->
+                current().receive(units, newestType, dbAfter, context.clock().wallMillis()));
         logged.run();
         applier.wake();
     }
@@ -65,8 +73,8 @@ public final class ReplicaWalWriter {
 
     /** Appends the parts as one record. */
     public void complete(int dbAfter) {
-        context.shared(
-                () -> keyspaceForParts().completeParts(dbAfter, context.clock().wallMillis()));
+        context.shared(() -> keyspaceForParts()
+                .completeParts(newestType, dbAfter, context.clock().wallMillis()));
         partsOf = null;
         logged.run();
         applier.wake();

@@ -1,5 +1,6 @@
 package io.cairn.engine.replay;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
 import java.nio.ByteBuffer;
@@ -7,12 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the boundaries of atomic units (a command, or MULTI ... EXEC) in a stream and the database selected at each. It
- * buffers only short arguments.
+ * buffers only the first bytes of each argument.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class UnitScanner {
-    private static final int WORD_BYTES = 10; // fits the longest control command and any database index
+    /** More than the longest control command and any database index, and enough for {@link ValueType#requiredBy}. */
+    private static final int WORD_BYTES = 11;
 
     private final RequestDecoder decoder = RequestDecoder.ofStream(WORD_BYTES);
     private final boolean stopsAtMessages;
@@ -20,6 +22,8 @@ public final class UnitScanner {
     private int db;
     private int unitDb;
     private int unitEnd;
+    private ValueType unitType = ValueType.BASELINE;
+    private ValueType completedType = ValueType.BASELINE;
 
     /** @param stopsAtMessages whether a scan stops {@linkplain #isAtMessage at a message} instead of rejecting it */
     public UnitScanner(int db, boolean stopsAtMessages) {
@@ -41,11 +45,14 @@ public final class UnitScanner {
                 case MULTI -> inMulti = true;
                 case EXEC -> inMulti = false;
                 case SELECT -> db = ControlCommand.database(args);
-                case PING, REPLCONF, NONE, OTHER -> {}
+                case OTHER -> unitType = unitType.max(ValueType.requiredBy(args));
+                case PING, REPLCONF, NONE -> {}
             }
             if (!inMulti) {
                 unitEnd = buffer.position();
                 unitDb = db;
+                completedType = completedType.max(unitType);
+                unitType = ValueType.BASELINE;
             }
         }
     }
@@ -69,6 +76,13 @@ public final class UnitScanner {
     /** Returns the buffer position after the last unit that the last scan completed, or -1 if it completed none. */
     public int unitEnd() {
         return unitEnd;
+    }
+
+    /** Returns the newest type that is required by the units that were completed since the last call. */
+    public ValueType takeNewestType() {
+        ValueType newest = completedType;
+        completedType = ValueType.BASELINE;
+        return newest;
     }
 
     /** Returns the database selected at the end of the last unit. */

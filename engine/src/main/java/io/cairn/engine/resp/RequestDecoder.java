@@ -99,7 +99,7 @@ public final class RequestDecoder {
         return ofStream(Integer.MAX_VALUE);
     }
 
-    /** Creates a stream decoder that returns arguments longer than {@code keptBytes} as empty arrays. */
+    /** Creates a stream decoder that returns only the first {@code keptBytes} of each argument. */
     public static RequestDecoder ofStream(int keptBytes) {
         RequestDecoder decoder = new RequestDecoder(true, MAX_STREAM_LINE_BYTES, Long.MAX_VALUE, keptBytes);
         decoder.maxBulkBytes = Integer.MAX_VALUE - 8; // the maximum array length
@@ -382,7 +382,7 @@ public final class RequestDecoder {
             return false;
         }
         if (end - at >= bytes + 2) {
-            add(bytes <= keptBytes ? Arrays.copyOfRange(window, at, at + bytes) : NOTHING);
+            add(Arrays.copyOfRange(window, at, at + Math.min(bytes, keptBytes)));
             pass(bytes + 2);
         } else {
             bodyBytes = bytes;
@@ -409,12 +409,13 @@ public final class RequestDecoder {
     /** Consumes the available part of an incomplete argument, growing its array as needed. */
     private boolean body() {
         int take = Math.min(end - at, bodyBytes - bodyFilled);
-        if (bodyBytes <= keptBytes) {
-            if (body.length - bodyFilled < take) {
-                long grown = Math.max(bodyFilled + (long) take, body.length * 2L);
-                body = Arrays.copyOf(body, (int) Math.min(bodyBytes, grown));
+        int kept = Math.min(take, keptBytes - bodyFilled);
+        if (kept > 0) {
+            if (body.length - bodyFilled < kept) {
+                long grown = Math.max(bodyFilled + (long) kept, body.length * 2L);
+                body = Arrays.copyOf(body, (int) Math.min(Math.min(bodyBytes, keptBytes), grown));
             }
-            System.arraycopy(window, at, body, bodyFilled, take);
+            System.arraycopy(window, at, body, bodyFilled, kept);
         }
         at += take;
         bodyFilled += take;

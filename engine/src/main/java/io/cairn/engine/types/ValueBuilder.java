@@ -30,6 +30,9 @@ public final class ValueBuilder implements EntrySink, AutoCloseable {
     /** A typical lower bound on the row size of a large value. */
     private static final int ROW_BYTES = 256;
 
+    /** The fields of a module value may be compressed, so that a few bytes stand for a row. */
+    private static final int MIN_COMPRESSED_ROW_BYTES = 4;
+
     private final CommandBatch batch;
     private final long bytes;
     private @Nullable NewRows rows;
@@ -57,6 +60,7 @@ public final class ValueBuilder implements EntrySink, AutoCloseable {
 
     @Override
     public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) throws IOException {
+        batch.needs().expectRows(bytes / MIN_COMPRESSED_ROW_BYTES);
         NewRows target = open(true, 0);
         row = DataTypes.module(type)
                 .load(

@@ -131,14 +131,14 @@ class RequestDecoderTest {
     }
 
     @Test
-    void skipsLongArgumentsOnRequest() {
+    void truncatesLongArgumentsOnRequest() {
         RequestDecoder decoder = RequestDecoder.ofStream(5);
         ByteBuffer begun = ByteBuffer.wrap(bytes("*3\r\n$3\r\nSET\r\n$6\r\nsecret\r\n$100\r\nabc"));
         assertNull(decoder.next(begun));
         assertEquals(97, decoder.missingBytes());
         byte[][] args = decoder.next(ByteBuffer.wrap(bytes("x".repeat(97) + "\r\n")));
         assertNotNull(args);
-        assertEquals(List.of("SET||"), texts(List.<byte[][]>of(args)));
+        assertEquals(List.of("SET|secre|abcxx"), texts(List.<byte[][]>of(args)));
     }
 
     @Test

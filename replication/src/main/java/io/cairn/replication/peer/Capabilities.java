@@ -1,5 +1,7 @@
 package io.cairn.replication.peer;
 
+import io.cairn.engine.entry.ValueType;
+
 /**
  * Cairn-specific capabilities that a replica announces with {@code REPLCONF capa}. Redis ignores unknown capabilities.
  *
@@ -50,8 +52,19 @@ public final class Capabilities {
      */
     public static final String READ_PROBES = "read-probes";
 
+    /**
+     * The prefix of a capability with the code of the newest data type that the replica supports. A replica without it
+     * supports no module type.
+     */
+    public static final String TYPES = "types:";
+
     /** The start of a probe, which its number follows. */
     public static final String PROBE = "PROBE ";
 
     private Capabilities() {}
+
+    /** Returns the newest of this release's types that another node supports, given the code that it has announced. */
+    public static ValueType newestType(long code) {
+        return ValueType.of((int) Math.max(ValueType.BASELINE.code(), Math.min(code, ValueType.NEWEST.code())));
+    }
 }

@@ -1,5 +1,7 @@
 package io.cairn.replication.primary;
 
+import io.cairn.engine.entry.ValueType;
+import io.cairn.replication.peer.Capabilities;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
@@ -13,18 +15,22 @@ import java.util.Locale;
  * @param received the end of its WAL, or -1 if it does not report that
  * @param isCorrupt whether it has a corrupt data file
  * @param canLead false if it reports that its storage would not take the writes of a primary
+ * @param newestType the newest type that all replicas chained to it support
  */
-public record Acknowledgement(long applied, long synced, long received, boolean isCorrupt, boolean canLead) {
+public record Acknowledgement(
+        long applied, long synced, long received, boolean isCorrupt, boolean canLead, ValueType newestType) {
     private static final int OFFSET_AT = 2;
 
     /** Parses the arguments of the command, of which there are at least three. */
     public static Acknowledgement parse(byte[][] args) {
+        long types = option(args, "types");
         return new Acknowledgement(
                 number(args[OFFSET_AT]),
                 option(args, "fack"),
                 option(args, "received"),
                 option(args, "corrupt") == 1,
-                option(args, "unwritable") != 1);
+                option(args, "unwritable") != 1,
+                types < 0 ? ValueType.NEWEST : Capabilities.newestType(types));
     }
 
     private static long option(byte[][] args, String name) {

@@ -1,6 +1,8 @@
 package io.cairn.replication.primary;
 
 import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.state.TypeUsage;
 import io.cairn.replication.peer.ApplyLag;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.SyncProgress;
@@ -59,6 +61,10 @@ public final class ReplicaFeed {
     private final PeerChannel peer;
     private final ReplicaHello hello;
     private final Wal wal;
+    private final TypeUsage types;
+    private final ValueType newestType; // that the replica itself supports
+    private volatile ValueType newestChainedType = ValueType.NEWEST; // that its own replicas support
+    private volatile boolean isSentModuleValues; // in the snapshot
     private volatile @Nullable FeedQuorum quorum;
     private final AtomicBoolean wakePending = new AtomicBoolean();
 
@@ -85,11 +91,13 @@ public final class ReplicaFeed {
     private long caughtUpOffset = -1; // the offset to acknowledge for the full resync to count as successful
     private final long startedMillis;
 
-    ReplicaFeed(ReplicaFeeds feeds, PeerChannel peer, ReplicaHello hello, Wal wal, long nowMillis) {
+    ReplicaFeed(ReplicaFeeds feeds, PeerChannel peer, ReplicaHello hello, Wal wal, TypeUsage types, long nowMillis) {
         this.feeds = feeds;
         this.peer = peer;
         this.hello = hello;
         this.wal = wal;
+        this.types = types;
+        this.newestType = hello.newestType();
         this.lastReceivedMillis = nowMillis;
         this.keepaliveMillis = nowMillis;
         this.startedMillis = nowMillis;
@@ -157,6 +165,18 @@ public final class ReplicaFeed {
 
     boolean isTransfer(String withToken) {
         return withToken.equals(token);
+    }
+
+    /**
+     * Whether the replica, or one that is chained to it, keeps clients from writing a type. A replica that lacks a type
+     * that is already in use does so only once it is online, so that its futile resyncs cause no outage.
+     */
+    boolean blocks(ValueType type) {
+        boolean isBinding = state == State.ONLINE || type.isNewerThan(types.newest());
+        return (type.isNewerThan(newestType) || type.isNewerThan(newestChainedType))
+                && isBinding
+                && !hello.rdbOnly()
+                && !hello.isFetching();
     }
 
     /** The options that the replica announced. */
@@ -261,6 +281,7 @@ public final class ReplicaFeed {
 
     /** Called when the snapshot has been sent. One in chunks stays resumable until the replica acknowledges it. */
     void sent(boolean awaitsAck) throws IOException {
+        isSentModuleValues = hasModuleValues();
         sender = null;
         SharedCheckpoints.Lease held = lease;
         if (held == null || state == State.CLOSED) {
@@ -289,6 +310,7 @@ public final class ReplicaFeed {
         onKeepalive(nowMillis);
         isCorrupt = ack.isCorrupt();
         canLead = ack.canLead();
+        newestChainedType = ack.newestType();
         hasReportedOffset = true;
         synced = Math.max(synced, ack.synced());
         if (offset > acknowledged) {
@@ -373,6 +395,13 @@ public final class ReplicaFeed {
                     drop("the replication id changed");
                     return;
                 }
+                // Likewise, a type is recorded before its command is appended.
+                ValueType required = types.newestAfter(region.position());
+                if (required.isNewerThan(newestType)) {
+                    region.release();
+                    drop(TypeSupport.lacks(name(), required));
+                    return;
+                }
                 sentPosition = region.position() + region.length();
                 feeds.sent(region.length());
                 peer.send(region);
@@ -450,6 +479,12 @@ public final class ReplicaFeed {
                         && sending.output().allowsKeepalive();
     }
 
+    /** Whether the part of the snapshot that has been sent contains values of module types. */
+    private boolean hasModuleValues() {
+        SnapshotSender sending = sender;
+        return sending == null ? isSentModuleValues : sending.hasModuleValues();
+    }
+
     /** Closes the feed and its connection, and logs the reason. */
     void drop(String reason) {
         close(reason);
@@ -461,6 +496,11 @@ public final class ReplicaFeed {
             return;
         }
         state(State.CLOSED, reason);
+        if (hasReportedOffset) {
+            feeds.typeSupport().synchronizedWith(name());
+        } else if (hasModuleValues() && !hello.rdbOnly() && !hello.isCairn()) {
+            feeds.typeSupport().abandonedSnapshot(name());
+        }
         SnapshotSender sending = sender;
         if (sending != null) {
             sending.cancel();

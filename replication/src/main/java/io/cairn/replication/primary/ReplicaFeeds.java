@@ -1,7 +1,9 @@
 package io.cairn.replication.primary;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.state.TypeUsage;
 import io.cairn.engine.replay.UnconfirmedTail;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.replication.peer.Capabilities;
@@ -9,6 +11,7 @@ import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
+import io.cairn.replication.quorum.Voter;
 import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.Pin;
@@ -61,6 +64,7 @@ public final class ReplicaFeeds {
     private final CopyOnWriteArrayList<ReplicaFeed> feeds = new CopyOnWriteArrayList<>();
     private final AckWaiters waiters = new AckWaiters(this);
     private final FullSyncBackoff fullSyncBackoff = new FullSyncBackoff();
+    private final TypeSupport typeSupport = new TypeSupport();
     private final LongAdder sentBytes = new LongAdder();
     private final Map<Resync.Reason, LongAdder> decisions = new EnumMap<>(Resync.Reason.class);
     private final Queue<byte[][]> outOfBand = new ConcurrentLinkedQueue<>();
@@ -157,7 +161,8 @@ public final class ReplicaFeeds {
             return null;
         }
         watch(wal);
-        ReplicaFeed feed = new ReplicaFeed(this, peer, hello, wal, clock.monotonicMillis());
+        TypeUsage types = engine.keyspace().types();
+        ReplicaFeed feed = new ReplicaFeed(this, peer, hello, wal, types, clock.monotonicMillis());
         WalIdentity identity = engine.identity();
         List<String> ids = new ArrayList<>(List.of(id == null ? "?" : id));
         if (!ids.contains("?")) {
@@ -165,6 +170,11 @@ public final class ReplicaFeeds {
         }
         Resync resync = Resync.decide(ids, offset, identity, wal.start(), wal.replicable())
                 .unlessCorrupt(wal.intactFrom());
+        if (resync.partial()
+                && !hello.isFetching()
+                && types.newestAfter(resync.position()).isNewerThan(hello.newestType())) {
+            resync = new Resync(false, -1, Resync.Reason.UNSUPPORTED_TYPE);
+        }
         String retryReason = reasonToWithhold(hello, resync, offset);
         if (retryReason == null && !resync.partial()) {
             retryReason = reasonToWait(resync, feed, wal);
@@ -184,6 +194,7 @@ public final class ReplicaFeeds {
         if (!hello.rdbOnly()) {
             engine.context().followed();
         }
+        typeSupport.connected(feed.name(), hello, types.newest());
         feeds.add(feed);
         if (isClosed) {
             feed.drop("this node is shutting down");
@@ -460,6 +471,27 @@ public final class ReplicaFeeds {
     /** Tracks the replicas that must wait before their next full resync. */
     FullSyncBackoff fullSyncBackoff() {
         return fullSyncBackoff;
+    }
+
+    TypeSupport typeSupport() {
+        return typeSupport;
+    }
+
+    /**
+     * Returns why the commands of a type must not be logged, as an error reply, or null if they may be.
+     *
+     * @param voter this node's state in the failover protocol
+     */
+    public @Nullable String refusal(ValueType type, Voter voter) {
+        for (ReplicaFeed feed : feeds) {
+            if (feed.blocks(type)) {
+                return "ERR " + TypeSupport.lacks(feed.name() + " or one of its replicas", type);
+            }
+        }
+        return engine.isReplica()
+                ? null
+                : typeSupport.memberRefusal(
+                        type, voter, engine.keyspace().types().newest());
     }
 
     void remove(ReplicaFeed feed) {

@@ -1,5 +1,6 @@
 package io.cairn.replication.primary;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.quorum.Greeting;
 import io.cairn.snapshot.rdb.RdbDialect;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param contents what the snapshot should contain
  * @param dialect the RDB features that it can load, inferred from capa {@link Capabilities#NACKED_ENTRIES}, capa {@link Capabilities#FIELD_EXPIRY}, capa
  *     rdb-channel-repl (Redis 8.0 and later), or its version, which only Valkey announces
- * @param capabilities those of its capabilities that are simple flags
+ * @param capabilities those of its capabilities that are simple flags, and {@link Capabilities#TYPES}
  * @param ids further replication ids under which its position is valid, besides the one in PSYNC (capa
  *     {@link Capabilities#ID})
  * @param greeting its greeting in the failover protocol (capa {@link Capabilities#QUORUM}), or null
@@ -82,6 +83,21 @@ public record ReplicaHello(
         return capabilities.contains(Capabilities.READ_PROBES);
     }
 
+    /** Whether it is a Cairn node of any release. */
+    public boolean isCairn() {
+        return formerIds() || greeting != null;
+    }
+
+    /** The newest of this node's types that it supports. Other servers do not tell, and are sent all types. */
+    public ValueType newestType() {
+        int code = capabilities.stream()
+                .filter(name -> name.startsWith(Capabilities.TYPES))
+                .mapToInt(name -> Integer.parseInt(name.substring(Capabilities.TYPES.length())))
+                .max()
+                .orElse(isCairn() ? 0 : ValueType.NEWEST.code());
+        return Capabilities.newestType(code);
+    }
+
     /** Whether FAILOVER can make it the primary, which takes a port to connect to. */
     public boolean canTakeOver() {
         return listeningPort > 0 && !rdbOnly && !backupFollower();
@@ -119,7 +135,7 @@ public record ReplicaHello(
         boolean isChunks =
                 known.equals(Capabilities.SNAPSHOT_CHUNKS) || known.startsWith(Capabilities.SNAPSHOT_CHUNKS + ":");
         Set<String> announced = new HashSet<>(capabilities);
-        if (FLAGS.contains(known)) {
+        if (FLAGS.contains(known) || known.matches(Capabilities.TYPES + "[0-9]{1,2}")) {
             announced.add(known);
         }
         List<String> all = new ArrayList<>(ids);

@@ -54,6 +54,7 @@ final class SnapshotSender {
     private final long rows;
     private final SyncProgress progress;
     private volatile @Nullable ChunkSource chunks;
+    private volatile @Nullable RdbWriter plain;
     private @Nullable KeyRange range; // being written to a plain RDB stream, after earlierRows
     private long earlierRows;
 
@@ -81,6 +82,12 @@ final class SnapshotSender {
 
     SyncProgress progress() {
         return progress;
+    }
+
+    /** Whether a plain RDB stream has reached a value of a module type. Any thread may call this. */
+    boolean hasModuleValues() {
+        RdbWriter writer = plain;
+        return writer != null && writer.hasModuleValues();
     }
 
     /** Makes the sender fail with an exception. */
@@ -157,6 +164,7 @@ final class SnapshotSender {
                     advance(rowsDone());
                 },
                 options);
+        plain = writer;
         writer.header(header);
         if (contents != ReplicaHello.Contents.NOTHING) {
             checkpoint.drainLibraries(writer);

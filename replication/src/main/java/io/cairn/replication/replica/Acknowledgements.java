@@ -2,6 +2,7 @@ package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.StorageWatch;
+import io.cairn.engine.entry.ValueType;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.Subscription;
@@ -14,7 +15,7 @@ import java.util.function.LongConsumer;
 /**
  * Builds the messages in which a replica reports how much of the stream it has applied and synced to disk.
  *
- * <p>The format is {@code REPLCONF ACK applied [FACK synced] [RECEIVED end] [CORRUPT 1] [UNWRITABLE 1]}. FACK serves WAITAOF and is ignored by
+ * <p>The format is {@code REPLCONF ACK applied [FACK synced] [RECEIVED end] [CORRUPT 1] [UNWRITABLE 1] [TYPES code]}. FACK serves WAITAOF and is ignored by
  * primaries older than Redis 7.2. Only a Cairn primary is sent the options after it.
  * An acknowledgement is sent every second, on request, and after a sync makes more data durable, so that
  * waiting clients need not wait for the next period.
@@ -86,7 +87,20 @@ final class Acknowledgements {
         if (isToCairn && !engine.storageWatch().canLead(StorageWatch.SUCCESSOR_TOLERANCE_MILLIS)) {
             words.addAll(List.of("UNWRITABLE", "1"));
         }
+        ValueType accepted = newestAcceptedType();
+        if (isToCairn && accepted != ValueType.NEWEST) {
+            words.addAll(List.of("TYPES", Integer.toString(accepted.code())));
+        }
         return Handshake.command(words.toArray(String[]::new));
+    }
+
+    /** The newest type that this node's own replicas support. */
+    private ValueType newestAcceptedType() {
+        ValueType type = ValueType.NEWEST;
+        while (engine.context().admission().refusal(type) != null) {
+            type = ValueType.of(type.code() - 1);
+        }
+        return type;
     }
 
     private boolean isCorrupt() {

@@ -1,5 +1,6 @@
 package io.cairn.replication.replica;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.quorum.Greeting;
@@ -218,6 +219,8 @@ final class Handshake {
                 Capabilities.NACKED_ENTRIES,
                 "capa",
                 Capabilities.READ_PROBES,
+                "capa",
+                Capabilities.TYPES + ValueType.NEWEST.code(),
                 "capa",
                 Capabilities.FORMER_IDS);
         if (settings.backupFollower()) {

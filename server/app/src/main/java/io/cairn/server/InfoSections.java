@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.state.LiveSize;
 import io.cairn.engine.maintenance.DiskEvictor;
 import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.service.ClusterService;
+import io.cairn.server.command.Modules;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -67,7 +68,14 @@ final class InfoSections {
                 parts.replication().section(),
                 ProcessInfo.cpu(),
                 figures.hotKeys(),
-                new InfoSection("Modules", true, fields -> {}),
+                new InfoSection(
+                        "Modules",
+                        true,
+                        fields -> fields.add(
+                                "module",
+                                Modules.names().stream()
+                                        .map(InfoSections::module)
+                                        .toList())),
                 figures.commandStats(),
                 figures.errorStats(),
                 figures.refusals(),
@@ -82,6 +90,17 @@ final class InfoSections {
                 figures.keyspace(engine.janitor()::averageTimeToLive, engine.janitor()::expiringHashes),
                 figures.rows(),
                 new InfoSection("TLS", false, this::certificates));
+    }
+
+    private static InfoValues module(String name) {
+        return new InfoValues()
+                .add("name", name)
+                .add("ver", Modules.VERSION)
+                .add("api", 1)
+                .add("filters", 0)
+                .add("usedby", "[]")
+                .add("using", "[]")
+                .add("options", "[]");
     }
 
     private void certificates(InfoSection.Fields fields) {

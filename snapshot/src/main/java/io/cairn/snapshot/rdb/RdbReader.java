@@ -3,6 +3,7 @@ package io.cairn.snapshot.rdb;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FunctionLibrary;
 import io.cairn.engine.entry.KeyAccess;
+import io.cairn.engine.entry.ModuleId;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.snapshot.digest.KeyText;
 import java.io.IOException;
@@ -268,12 +269,13 @@ public final class RdbReader {
             throw source.corrupt("opcode=" + type);
         }
         byte[] key = source.string();
-        if (type == RdbCodes.TYPE_MODULE && values.readModule(ModuleId.of(source.number()), db, key, expireAtMillis)) {
+        ModuleId module = type == RdbCodes.TYPE_MODULE ? ModuleId.of(source.number()) : null;
+        if (module != null && values.readModule(module, db, key, expireAtMillis)) {
             keys++;
             return key;
         }
         if (!isSupported) {
-            skipValue(type, key);
+            skipValue(type, RdbCodes.typeName(type) + (module == null ? "" : " " + module.name()), key);
         } else if (values.read(type, db, key, expireAtMillis)) {
             keys++;
             return key;
@@ -283,10 +285,10 @@ public final class RdbReader {
         return null;
     }
 
-    private void skipValue(int type, byte[] key) throws IOException {
+    private void skipValue(int type, String typeName, byte[] key) throws IOException {
         boolean isSkippable = type == RdbCodes.TYPE_MODULE || type == RdbCodes.TYPE_ARRAY && version != RdbCodes.VALKEY;
         if (!isSkippable || !options.skipUnsupported()) {
-            throw new UnsupportedRdbTypeException(type, isSkippable, db, KeyText.of(key), source.position());
+            throw new UnsupportedRdbTypeException(type, typeName, isSkippable, db, KeyText.of(key), source.position());
         }
         if (type == RdbCodes.TYPE_MODULE) {
             skipTagged();
@@ -294,11 +296,7 @@ public final class RdbReader {
             skipArray();
         }
         skippedKeys++;
-        log.warn(
-                "key of an unsupported type skipped type=\"{}\" db={} key={}",
-                RdbCodes.typeName(type),
-                db,
-                KeyText.of(key));
+        log.warn("key of an unsupported type skipped type=\"{}\" db={} key={}", typeName, db, KeyText.of(key));
     }
 
     /** Skips an array: its count, an optional insertion index, and an index, a tag and a value for each element. */
@@ -321,13 +319,16 @@ public final class RdbReader {
     /** Skips auxiliary module data: the module id, the tagged "when" value, then tagged values up to an end tag. */
     private void skipModuleData() throws IOException {
         long from = source.position();
-        source.number();
+        ModuleId module = ModuleId.of(source.number());
         if (source.length() != RdbCodes.MODULE_UINT) {
             throw source.corrupt("module data lacks its 'when' value");
         }
         source.number();
         skipTagged();
-        log.warn("module data skipped: modules are not supported bytes={}", source.position() - from);
+        log.warn(
+                "auxiliary data of an unsupported module skipped type={} bytes={}",
+                module.name(),
+                source.position() - from);
     }
 
     /** Skips the module metadata of the next key: a count of classes, each with four bytes and tagged values. */

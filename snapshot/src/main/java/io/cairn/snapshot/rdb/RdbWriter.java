@@ -2,6 +2,7 @@ package io.cairn.snapshot.rdb;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.KeyAccess;
+import io.cairn.engine.entry.ModuleId;
 import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.entry.StreamId;
@@ -82,6 +83,7 @@ public final class RdbWriter implements EntrySink {
     private boolean timed;
     private long firstMillis;
     private long untimedHashes;
+    private volatile boolean hasModuleValues;
 
     /**
      * Whether a file was written by this class. Such a file claims Redis 7.0.15 as its writer but has RDB version 9, so
@@ -181,6 +183,7 @@ public final class RdbWriter implements EntrySink {
     @Override
     public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) throws IOException {
         key(db, key, expireAtMillis, type.rdbType());
+        hasModuleValues = true;
         number(new ModuleId(type.typeName(), value.version()).bits());
         for (ModuleValue.Field field = value.next(); field != null; field = value.next()) {
             if (field instanceof ModuleValue.Int integer) {
@@ -280,6 +283,11 @@ public final class RdbWriter implements EntrySink {
             length(fieldExpireAtMillis == -1 ? 0 : fieldExpireAtMillis - firstMillis + 1);
         }
         pair(field, value);
+    }
+
+    /** Whether a value of a module type has been started. Any thread may call this. */
+    public boolean hasModuleValues() {
+        return hasModuleValues;
     }
 
     /** The number of hashes that were written without their field expiration times. */

@@ -9,21 +9,28 @@ public final class UnsupportedRdbTypeException extends RdbException {
     private static final long serialVersionUID = 1;
 
     private final int type;
+    private final String typeName;
     private final boolean isKnown;
 
-    UnsupportedRdbTypeException(int type, boolean isSkippable, int db, String key, long position) {
+    UnsupportedRdbTypeException(int type, String typeName, boolean isSkippable, int db, String key, long position) {
         super(
-                "RDB type " + type + " (" + RdbCodes.typeName(type) + ") is not supported"
+                "RDB type " + type + " (" + typeName + ") is not supported"
                         + (isSkippable ? "; delete the key or set skip-unsupported-keys yes" : "") + ": db=" + db
                         + " key=" + key,
                 position);
         this.type = type;
+        this.typeName = typeName;
         this.isKnown = isSkippable;
     }
 
     /** Whether the value is an array or a module value, as opposed to an unknown type. */
     public boolean isKnown() {
         return isKnown;
+    }
+
+    /** The kind of value, which for a module value includes the name of its type. */
+    public String typeName() {
+        return typeName;
     }
 
     /** The RDB type number. */

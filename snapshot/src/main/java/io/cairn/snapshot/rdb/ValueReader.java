@@ -1,6 +1,7 @@
 package io.cairn.snapshot.rdb;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.ModuleId;
 import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.snapshot.digest.KeyText;

@@ -162,6 +162,7 @@ class ArchitectureTest {
                     "engine.types.*"),
             new Arrow(
                     "engine.replay",
+                    "engine.entry",
                     "engine.keyspace",
                     "engine.keyspace.ack",
                     "engine.keyspace.batch",

@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.batch;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.state.Commit;
 import io.cairn.engine.rows.RowChanges;
 import java.nio.ByteBuffer;
@@ -29,6 +30,7 @@ final class BatchEffects implements Commit.Log {
     private int firstDb = -1;
     private int db = -1;
     private long changes;
+    private ValueType newestType = ValueType.BASELINE;
 
     BatchEffects(WalBuffer bytes) {
         this.bytes = bytes;
@@ -59,7 +61,18 @@ final class BatchEffects implements Commit.Log {
     }
 
     void effect(int ofDb, byte[]... args) {
+        executed(args);
         effects.add(new Effect(ofDb, args));
+    }
+
+    /** Records the type that a command requires. A rollback does not undo this, which errs on the safe side. */
+    void executed(byte[]... args) {
+        newestType = newestType.max(ValueType.requiredBy(args));
+    }
+
+    @Override
+    public ValueType newestType() {
+        return newestType;
     }
 
     /** Returns the number of changes that the commands have reported. */
@@ -134,5 +147,6 @@ final class BatchEffects implements Commit.Log {
         firstDb = -1;
         db = -1;
         changes = 0;
+        newestType = ValueType.BASELINE;
     }
 }

@@ -1,6 +1,8 @@
 package io.cairn.engine.keyspace.batch;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The clock of a {@link CommandBatch} and the origin of its commands: clients, a replication stream or an import
@@ -115,6 +117,16 @@ public final class BatchMode {
     /** Returns whether a read-only command may update a key as a side effect, such as to cache a result. */
     public boolean mayWrite() {
         return stream || mayLog() && !lacksReplicas;
+    }
+
+    /** Returns why a client's command must not be logged, as an error reply, or null if it may be. */
+    public @Nullable String refusesEffect(byte[][] effect) {
+        return stream ? null : context.admission().refusal(ValueType.requiredBy(effect));
+    }
+
+    /** Returns the maximum size of a value. A stream is not limited, because its commands have already succeeded. */
+    public long capacityBytes() {
+        return stream ? Long.MAX_VALUE : context.admission().capacityBytes();
     }
 
     private boolean mayLog() {

@@ -433,7 +433,9 @@ public abstract sealed class CommandBatch permits CommittableBatch {
      * Adds a command to the unit in the form that replicas and recovery execute: deterministic, with absolute times.
      */
     public void effect(int db, byte[]... args) {
-        if (!mode.isStreaming() && !access.isDryRun()) {
+        if (mode.isStreaming() || access.isDryRun()) {
+            log.executed(args);
+        } else {
             log.effect(db, args);
         }
     }

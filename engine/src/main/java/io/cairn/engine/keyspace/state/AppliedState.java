@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.state;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
@@ -39,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>In the disk store, which splits long meta rows, the layout row has format 4 instead of 2, and 5 instead of 3.
  *
+ * <p>Once the rows have held a value of a module type, the layout format is higher by 4, and the code of the newest such
+ * type follows it in one byte.
+ *
  * <p><i>Guarded by the commit lock; {@link #offset}, {@link #keys} and {@link #expires} may be read by any thread.</i>
  */
 public final class AppliedState {
@@ -66,6 +70,9 @@ public final class AppliedState {
     /** Added to either format once the rows may be {@linkplain io.cairn.engine.rows.SplitRow split}. */
     private static final byte SPLIT_FORMATS = 2;
 
+    /** Added to any of these formats once the rows may hold a module type. */
+    private static final byte MODULE_FORMATS = 4;
+
     private static final int ID_BYTES = 40;
 
     private volatile WalIdentity identity;
@@ -81,6 +88,7 @@ public final class AppliedState {
     private final @Nullable CountRows rows; // null if the applied row holds the counts
     private boolean layoutChanged = true;
     private boolean hasSplitRows;
+    private volatile ValueType newestType = ValueType.BASELINE;
     private boolean hasAllCounts = true; // only a salvage does without some
 
     private AppliedState(WalIdentity identity, int[] namespaces, int nextNamespace, boolean hasSlots) {
@@ -123,6 +131,7 @@ public final class AppliedState {
         state.versions = versions;
         state.imports = imports;
         state.hasSplitRows = hasSplitRows;
+        state.newestType = newestType;
         for (int slot = 0; slot < keysOf.length; slot++) {
             state.count(slot, keysOf[slot], expiresOf[slot]);
         }
@@ -136,6 +145,19 @@ public final class AppliedState {
     public void storedIn(RowSink store) {
         if (store.splitsRows() != hasSplitRows) {
             hasSplitRows = store.splitsRows();
+            layoutChanged = true;
+        }
+    }
+
+    /** Returns the newest type that the rows may hold. */
+    public ValueType newestType() {
+        return newestType;
+    }
+
+    /** Records that the rows are about to hold a type, so that no release without that type opens them. */
+    public void uses(ValueType type) {
+        if (type.isNewerThan(newestType)) {
+            newestType = type;
             layoutChanged = true;
         }
     }
@@ -302,6 +324,7 @@ public final class AppliedState {
             count(space, part.keysOf(space), part.expiresOf(space));
         }
         part.imports().arriving().forEach(this::loading);
+        uses(part.newestType());
         versions = Math.max(versions, lastVersion);
     }
 
@@ -429,9 +452,17 @@ public final class AppliedState {
         String previous = identity.previousId();
         int[] all = namespaces;
         byte[] moves = imports.encode();
-        ByteBuffer row = ByteBuffer.allocate(
-                1 + ID_BYTES + 1 + (previous == null ? 0 : ID_BYTES + 8) + 8 + 4 * all.length + moves.length);
-        row.put(layoutFormat(hasSlots, hasSplitRows)).put(identity.id().getBytes(StandardCharsets.US_ASCII));
+        byte[] format = newestType == ValueType.BASELINE
+                ? new byte[] {layoutFormat(hasSlots, hasSplitRows, false)}
+                : new byte[] {layoutFormat(hasSlots, hasSplitRows, true), (byte) newestType.code()};
+        ByteBuffer row = ByteBuffer.allocate(format.length
+                + ID_BYTES
+                + 1
+                + (previous == null ? 0 : ID_BYTES + 8)
+                + 8
+                + 4 * all.length
+                + moves.length);
+        row.put(format).put(identity.id().getBytes(StandardCharsets.US_ASCII));
         row.put((byte) (previous == null ? 0 : 1));
         if (previous != null) {
             row.put(previous.getBytes(StandardCharsets.US_ASCII)).putLong(identity.previousEnd());
@@ -484,9 +515,15 @@ public final class AppliedState {
     }
 
     private static AppliedState decodeLayout(ByteBuffer row, int databases) {
-        boolean hasSplitRows = row.get(0) > SLOTS_FORMAT;
-        boolean hasSlots = row.get(0) == layoutFormat(true, hasSplitRows);
-        requireFormat(row, "layout", layoutFormat(hasSlots, hasSplitRows));
+        boolean hasModules = row.get(0) > layoutFormat(true, true, false);
+        boolean hasSplitRows = row.get(0) > layoutFormat(true, false, hasModules);
+        boolean hasSlots = row.get(0) == layoutFormat(true, hasSplitRows, hasModules);
+        requireFormat(row, "layout", layoutFormat(hasSlots, hasSplitRows, hasModules));
+        int newestCode = hasModules ? row.get() & 0xFF : ValueType.BASELINE.code();
+        if (newestCode > ValueType.NEWEST.code()) {
+            throw new StorageException("the rows hold values of type " + newestCode
+                    + ", which this version does not have: use the version of Cairn that wrote them");
+        }
         String id = id(row);
         @Nullable String previous = null;
         long previousEnd = -1;
@@ -514,11 +551,14 @@ public final class AppliedState {
         state.imports = SlotImports.decode(row);
         state.layoutChanged = grown;
         state.hasSplitRows = hasSplitRows;
+        state.newestType = ValueType.of(newestCode);
         return state;
     }
 
-    private static byte layoutFormat(boolean hasSlots, boolean hasSplitRows) {
-        return (byte) ((hasSlots ? SLOTS_FORMAT : LAYOUT_FORMAT) + (hasSplitRows ? SPLIT_FORMATS : 0));
+    private static byte layoutFormat(boolean hasSlots, boolean hasSplitRows, boolean hasModules) {
+        return (byte) ((hasSlots ? SLOTS_FORMAT : LAYOUT_FORMAT)
+                + (hasSplitRows ? SPLIT_FORMATS : 0)
+                + (hasModules ? MODULE_FORMATS : 0));
     }
 
     private static String id(ByteBuffer row) {

@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.state;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.rows.RowBatch;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -24,6 +25,9 @@ public interface Commit {
 
         /** Returns the database selected at the end, or -1 if no command has one. */
         int db();
+
+        /** Returns the newest type that the batch's commands {@linkplain ValueType#requiredBy require}, also in replay. */
+        ValueType newestType();
     }
 
     /** Returns the rows to write. */

@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.state;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.rows.CorruptStoreException;
@@ -80,6 +81,7 @@ public final class Keyspace implements AutoCloseable {
     private volatile boolean isFrozen;
     private volatile long failedAt = -1; // the end of the WAL when an append last failed
     private volatile Divergence divergence = Divergence.unrecorded();
+    private volatile TypeUsage types = TypeUsage.unrecorded();
 
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
     public Keyspace(RowStore store, @Nullable CommitLog wal, AppliedState state) {
@@ -126,6 +128,16 @@ public final class Keyspace implements AutoCloseable {
         divergence = known;
     }
 
+    /** Returns the record of the module types in use. */
+    public TypeUsage types() {
+        return types;
+    }
+
+    /** Sets {@link #types()}, before any command is executed. */
+    public void types(TypeUsage known) {
+        types = known;
+    }
+
     /**
      * Returns a keyspace with the same rows and another WAL. Both share the commit lock, so a garbage collector that
      * still uses this one cannot write concurrently.
@@ -133,6 +145,7 @@ public final class Keyspace implements AutoCloseable {
     public Keyspace with(Wal other) {
         Keyspace same = new Keyspace(store, other, state, versions, liveSize, commitLock);
         same.divergence = divergence;
+        same.types = types.restartedAt(other.end());
         return same;
     }
 
@@ -155,6 +168,7 @@ public final class Keyspace implements AutoCloseable {
     public Keyspace inSlots(int[] keys, int[] expires) {
         Keyspace same = new Keyspace(store, wal, state.inSlots(keys, expires), versions, liveSize, commitLock);
         same.divergence = divergence;
+        same.types = types;
         return same;
     }
 
@@ -558,6 +572,7 @@ public final class Keyspace implements AutoCloseable {
         StepObserver steps = commit.steps();
         steps.at(Step.BEFORE_ROWS);
         commit.count(state);
+        state.uses(commit.log().newestType());
         commit.begins();
         try {
             writeState(commit.rows());
@@ -592,11 +607,13 @@ public final class Keyspace implements AutoCloseable {
                 throw new StorageException(
                         "MISCONF the WAL ends at " + wal.end() + ", but the applied offset is " + state.offset());
             }
+            types.begin(commit.log().newestType());
             state.advance(wal.append(prefix, commit.log().parts(), dbAfter, commit.nowMillis()), dbAfter);
             selects &= firstDb < 0;
         } catch (IOException e) {
             throw refused(e);
         } finally {
+            types.end(commit.log().newestType(), state.offset());
             appendLock.unlock();
         }
     }
@@ -616,8 +633,8 @@ public final class Keyspace implements AutoCloseable {
      * @param dbAfter the database that the stream has selected after them
      * @throws StorageException if the append fails; none of the units is in the WAL then
      */
-    public void receive(ByteBuffer units, int dbAfter, long wallMillis) {
-        toLog(log -> log.append(units, dbAfter, wallMillis));
+    public void receive(ByteBuffer units, ValueType newestType, int dbAfter, long wallMillis) {
+        toLog(newestType, log -> log.append(units, dbAfter, wallMillis));
     }
 
     /** Appends part of a unit that is too large to buffer, see {@link Wal#appendPart}. */
@@ -626,8 +643,8 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /** Completes the parts as one record. */
-    public void completeParts(int dbAfter, long wallMillis) {
-        toLog(log -> log.completeParts(dbAfter, wallMillis));
+    public void completeParts(ValueType newestType, int dbAfter, long wallMillis) {
+        toLog(newestType, log -> log.completeParts(dbAfter, wallMillis));
     }
 
     /** Discards the parts of an incomplete record. */
@@ -647,6 +664,17 @@ public final class Keyspace implements AutoCloseable {
 
     private interface LogWork {
         void on(Wal log) throws IOException;
+    }
+
+    private void toLog(ValueType newestType, LogWork work) {
+        toLog(log -> {
+            types.begin(newestType);
+            try {
+                work.on(log);
+            } finally {
+                types.end(newestType, log.end());
+            }
+        });
     }
 
     private void toLog(LogWork work) {

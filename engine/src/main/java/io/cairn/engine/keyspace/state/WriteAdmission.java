@@ -1,9 +1,13 @@
 package io.cairn.engine.keyspace.state;
 
+import io.cairn.engine.entry.ValueType;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a writer may write now, or must wait for the disk, the replicas or eviction.
@@ -52,6 +56,8 @@ public final class WriteAdmission {
     private final Supplier<Keyspace> current;
     private volatile BooleanSupplier pauseCheck = () -> false;
     private volatile BooleanSupplier throttleCheck = () -> false;
+    private volatile Function<ValueType, @Nullable String> typeCheck = type -> null;
+    private volatile LongSupplier capacity = () -> Long.MAX_VALUE;
 
     /** Creates the admission for whichever keyspace is the current one. */
     public WriteAdmission(Supplier<Keyspace> current) {
@@ -96,6 +102,26 @@ public final class WriteAdmission {
     /** Sets the check whether the replicas apply the WAL too slowly. It must not block. */
     public void throttleCheck(BooleanSupplier check) {
         throttleCheck = check;
+    }
+
+    /** Returns why the commands of a type must not be logged now, as an error reply, or null if they may be. */
+    public @Nullable String refusal(ValueType type) {
+        return type.isNewerThan(ValueType.BASELINE) ? typeCheck.apply(type) : null;
+    }
+
+    /** Sets the check whether all replicas support a module type. It must not block. */
+    public void typeCheck(Function<ValueType, @Nullable String> check) {
+        typeCheck = check;
+    }
+
+    /** Returns the size that no value could exceed, even if the node held nothing else. */
+    public long capacityBytes() {
+        return capacity.getAsLong();
+    }
+
+    /** Sets the source of {@link #capacityBytes}. */
+    public void capacity(LongSupplier bytes) {
+        capacity = bytes;
     }
 
     private boolean isThrottled() {

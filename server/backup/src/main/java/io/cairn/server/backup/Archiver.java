@@ -3,6 +3,7 @@ package io.cairn.server.backup;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.CorruptBackupException;
@@ -529,7 +530,8 @@ final class Archiver {
 
     private Progress send(Wal wal, Progress known, long to) throws IOException {
         Path written = workDir.resolve("part.new");
-        LogPart part = LogPart.write(written, wal, known.history(), known.end(), to);
+        ValueType newestType = engine.keyspace().types().newestAfter(known.end().offset());
+        LogPart part = LogPart.write(written, wal, known.history(), known.end(), to, newestType);
         Files.move(written, staged());
         LocalFiles.sync(workDir); // a different part for the same offset after a power loss would fork the history
         return put(part.at(ArchiveFile.local(staged()), part.checksum()), known);

@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.resp.RequestDecoder;
+import io.cairn.engine.rows.LargeRows;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -214,7 +215,24 @@ public final class Call {
     public void propagate(int inDb, byte[]... effect) {
         changed = true;
         propagated = true;
+        log(inDb, effect);
+    }
+
+    private void log(int inDb, byte[][] effect) {
+        String refusal = batch.mode().refusesEffect(effect);
+        if (refusal != null) {
+            throw new CommandException(refusal);
+        }
         batch.effect(inDb, effect);
+    }
+
+    /** Refuses a value that the node could never hold, although it may take little space while it is sparse. */
+    public void requireCapacity(long bytes) {
+        long capacity = bytes > LargeRows.THRESHOLD_BYTES ? batch.mode().capacityBytes() : Long.MAX_VALUE;
+        if (bytes > capacity) {
+            throw new CommandException(
+                    "ERR the value would need " + bytes + " bytes, but this server can store only " + capacity);
+        }
     }
 
     /** Reads the meta row of the key at {@code index}, or null if it is missing. Throws WRONGTYPE on a mismatch. */
@@ -308,7 +326,7 @@ public final class Call {
             batch.changed(changes < 0 ? 1 : changes);
         }
         if (changed && !propagated) {
-            batch.effect(db, respelled == null ? args : respelled);
+            log(db, respelled == null ? args : respelled);
         }
     }
 

@@ -34,8 +34,7 @@ final class Categories {
         }
         categories.add(flags.contains(Flag.FAST) ? "fast" : "slow");
         switch (group) {
-            case "string", "bitmap", "hyperloglog", "hash", "list", "set", "geo", "stream", "connection" ->
-                categories.add(group);
+            case "", "server", "cluster", "pubsub", "scripting" -> {} // their commands declare their categories
             case "sorted-set" -> categories.add("sortedset");
             case "generic" -> {
                 if (!declared.contains("connection")) { // WAIT
@@ -43,7 +42,7 @@ final class Categories {
                 }
             }
             case "transactions" -> categories.add("transaction");
-            default -> {}
+            default -> categories.add(group);
         }
         for (String category : declared) {
             if (category.startsWith("-")) {

@@ -123,7 +123,7 @@ public final class ConfigFile {
             case "sentinel" ->
                 throw new ConfigException("Cairn cannot run as a Sentinel: start redis-sentinel with this file");
             case "loadmodule", "loadmodule-ex" ->
-                into.warn("modules are not supported, their commands are missing: "
+                into.warn("modules cannot be loaded, so only the built-in types are available: "
                         + String.join(" ", words.subList(0, Math.min(2, words.size())))); // arguments may be passwords
             default -> directive(words);
         }

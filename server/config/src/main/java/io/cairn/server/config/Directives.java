@@ -202,7 +202,7 @@ public final class Directives {
     public static final Directive SKIP_UNSUPPORTED_KEYS = WAL_AND_DURABILITY
             .directive(Kind.YES_NO, "skip-unsupported-keys", "no")
             .doc(
-                    "Whether arrays and module values in an RDB file or a primary's snapshot are skipped, with a line in the server log for each key. Otherwise the first such key fails the load.");
+                    "Whether arrays and values of unsupported module types in an RDB file or a primary's snapshot are skipped, with a line in the server log for each key. Otherwise the first such key fails the load.");
     public static final Directive AOF_TRUNCATED = WAL_AND_DURABILITY
             .directive(Kind.YES_NO, "aof-load-truncated", "yes")
             .effect("does not apply to the WAL, where a torn tail is always truncated and earlier corruption never is")

@@ -97,7 +97,7 @@ class StockFilesTest {
                 load("oom-score-adj YES\nactivedefrag yes\nloadmodule /m.so a\n", StandardCharsets.UTF_8);
         assertEquals(
                 List.of(
-                        "modules are not supported, their commands are missing: loadmodule /m.so",
+                        "modules cannot be loaded, so only the built-in types are available: loadmodule /m.so",
                         "oom-score-adj has no effect: the OOM score of the process is not changed"),
                 configuration.warnings());
     }

@@ -1,6 +1,7 @@
 package io.cairn.server.info;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.StringJoiner;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * status page are all rendered from them.
  *
  * <p>A value is a {@link Number}, a {@link #decimal}, a {@link #status}, or a group of subfields, which is another
- * {@code InfoValues}. Anything else is text, which is never parsed and cannot be the source of a metric.
+ * {@code InfoValues}. A {@link List} repeats its field for each element. Anything else is text, which is never parsed and cannot be the source of a metric.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -124,8 +125,11 @@ public final class InfoValues {
     /** Formats the values as lines of INFO. */
     public String lines() {
         StringBuilder text = new StringBuilder();
-        values.forEach(
-                (name, value) -> text.append(name).append(':').append(value).append("\r\n"));
+        values.forEach((name, value) -> {
+            for (Object each : value instanceof List<?> repeated ? repeated : List.of(value)) {
+                text.append(name).append(':').append(each).append("\r\n");
+            }
+        });
         return text.toString();
     }
 

@@ -24,7 +24,6 @@ final class AclIT {
             acl list
             acl getuser default
             acl getuser nobody
-            acl cat
             acl cat nope
             acl cat a b
             acl cat transaction-

@@ -60,7 +60,7 @@ final class CommandTableIT {
         Map<String, String> newest = describedByRedis88();
         List.of("psubscribe", "ssubscribe", "subscribe").forEach(name -> theirs.put(name, newest.get(name)));
         Map<String, String> mine = ours();
-        mine.keySet().removeIf(name -> name.startsWith("json.")); // the peers lack this module
+        mine.keySet().removeIf(name -> !Modules.of(name).isEmpty()); // the peers lack these modules
         mine.remove("rename-asking"); // Cairn nodes send it each other
         mine.keySet()
                 .removeIf(name -> name.equals("backup")

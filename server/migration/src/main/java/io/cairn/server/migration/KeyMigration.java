@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  * so that neither side blocks clients for long. The chunks are assembled under a temporary name and renamed when
  * complete ({@link RenameAsking}), so a partial value is never visible. The temporary key has a TTL, which cleans up
  * after an aborted transfer. Rows that clients modify meanwhile are resent, and the final switch happens under the
- * key's lock. The transfer restarts only if the value is replaced.
+ * key's lock. The transfer restarts only if the value is replaced. A large value of a module type is sent in chunks
+ * outside a cluster too, because it may exceed the size of any payload.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -68,6 +69,7 @@ final class KeyMigration {
         private boolean again; // The target has an older copy from this command.
         private boolean sent;
         private boolean isLarge;
+        private boolean isOfModule;
         private boolean isTimed; // A hash with expiring fields.
         private boolean isUnfinished; // Modified before it was sent completely.
         private @Nullable ModifiedRows writes; // The modified rows, if they are tracked.
@@ -423,6 +425,7 @@ final class KeyMigration {
                 follow(item, row); // Consumer group changes do not trigger a key watch.
             }
             item.isTimed = Payload.isTimed(row);
+            item.isOfModule = ValueType.modules().contains(MetaRow.type(row));
             long due = MetaRow.expireAtMillis(row);
             ttlMillis = due == MetaRow.NO_EXPIRY ? 0 : Math.max(1, due - batch.nowMillis());
             if (anySize) {
@@ -447,7 +450,7 @@ final class KeyMigration {
     /** Sends a value in chunks if the target supports that, otherwise sends the key's current value in one command. */
     private @Nullable String sendLarge(MigrateTarget target, KeyTransfer transfer, Item item, boolean holding)
             throws IOException {
-        if (transfer.acceptsChunks()) {
+        if ((inCluster || item.isOfModule) && transfer.acceptsChunks()) {
             return new LargeTransfer(target, transfer, item, holding).run();
         }
         return sendWhole(target, transfer, List.of(item), holding, true);

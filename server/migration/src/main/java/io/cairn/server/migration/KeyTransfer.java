@@ -66,18 +66,18 @@ final class KeyTransfer {
     }
 
     /**
-     * Returns whether a large value can be sent in chunks, which requires a cluster node that supports
+     * Returns whether a large value can be sent in chunks, which requires a target that supports
      * {@link RenameAsking}. No replies may be pending.
      */
     boolean acceptsChunks() throws IOException {
-        if (asks && target.acceptsChunks() == MigrateTarget.Answer.UNKNOWN) {
+        if (target.acceptsChunks() == MigrateTarget.Answer.UNKNOWN) {
             connection.send(RenameAsking.NAME);
             connection.flush();
             String line = connection.line(); // A target that knows the command reports the missing arguments.
             target.acceptsChunks(
                     line.contains("wrong number of arguments") ? MigrateTarget.Answer.YES : MigrateTarget.Answer.NO);
         }
-        return asks && target.acceptsChunks() == MigrateTarget.Answer.YES;
+        return target.acceptsChunks() == MigrateTarget.Answer.YES;
     }
 
     /** Returns whether hashes with expiring fields are serialized in Valkey's format. */

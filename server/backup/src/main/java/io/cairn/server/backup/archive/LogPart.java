@@ -1,5 +1,6 @@
 package io.cairn.server.backup.archive;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.backup.storage.Checksums;
 import io.cairn.server.backup.storage.IoErrors;
@@ -44,7 +45,8 @@ import net.jpountz.lz4.LZ4FrameOutputStream;
  * </pre>
  *
  * <p>The checksum of a part is the start of the SHA-256 of its file. It is part of the file name, and of the next
- * part's head. Version 1 has neither.
+ * part's head. Version 1 has neither. A part that may use a module type has version 3, and names the newest such type in
+ * the line {@code type}. An earlier release would otherwise skip a RESTORE of that type.
  *
  * <p><i>Immutable.</i>
  *
@@ -70,6 +72,7 @@ public record LogPart(
 
     private static final String KIND = "cairn log";
     private static final int VERSION = 2;
+    private static final int MODULE_VERSION = 3;
     private static final int CHECKSUM_BYTES = 8;
     private static final int HEAD = 0x184D2A50;
     private static final int END = 0x184D2A51;
@@ -115,7 +118,8 @@ public record LogPart(
     // ---- writing
 
     /** Writes a range of a WAL to a file, durably. */
-    public static LogPart write(Path file, Wal wal, String history, ChainLink start, long to) throws IOException {
+    public static LogPart write(Path file, Wal wal, String history, ChainLink start, long to, ValueType newestType)
+            throws IOException {
         long from = start.offset();
         RecordTimes times = RecordTimes.of(wal, from, to);
         LogPart part = new LogPart(
@@ -134,7 +138,7 @@ public record LogPart(
             OutputStream summed = new CheckedOutputStream(out, crc);
             byte[] raw = times.encode(from);
             byte[] packed = RecordTimes.pack(raw);
-            byte[] head = part.head(raw.length, packed.length).getBytes(StandardCharsets.US_ASCII);
+            byte[] head = part.head(raw.length, packed.length, newestType).getBytes(StandardCharsets.US_ASCII);
             summed.write(frame(HEAD, head.length + packed.length));
             summed.write(head);
             summed.write(packed);
@@ -188,8 +192,11 @@ public record LogPart(
                 .array();
     }
 
-    private String head(int timesBytes, int packedBytes) {
-        StringBuilder text = new StringBuilder(KIND + " " + VERSION + "\nhistory " + history + "\nprevious "
+    private String head(int timesBytes, int packedBytes, ValueType newestType) {
+        String version = newestType == ValueType.BASELINE
+                ? Integer.toString(VERSION)
+                : MODULE_VERSION + "\ntype " + newestType.typeName();
+        StringBuilder text = new StringBuilder(KIND + " " + version + "\nhistory " + history + "\nprevious "
                 + start.checksum() + "\nfrom " + from() + "\nto " + to() + "\ndb " + streamDb + "\nfirst " + firstMillis
                 + "\nlast " + lastMillis + "\n");
         Lines.write(text, identity);
@@ -254,7 +261,12 @@ public record LogPart(
             }
             text.append((char) next);
         }
-        return Lines.parse(file, text.toString(), KIND, VERSION);
+        Lines lines = Lines.parse(file, text.toString(), KIND, MODULE_VERSION);
+        if (lines.version() == MODULE_VERSION && ValueType.ofModule(lines.one("type")) == null) {
+            throw new IOException("file " + file + " uses the type " + lines.one("type")
+                    + ", which this Cairn does not have: use the version of Cairn that wrote it, or a later one");
+        }
+        return lines;
     }
 
     /** The timestamps of its records. */

@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.moves;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
@@ -73,6 +74,10 @@ final class ImportedWrites {
         if (denial != null) {
             throw new CommandException(
                     "NOPERM " + denial.message(session.account().name()));
+        }
+        String unsupported = context.admission().refusal(ValueType.requiredBy(args));
+        if (unsupported != null) {
+            throw new CommandException(unsupported);
         }
         if (!batch.isOpen()) {
             begin(move);

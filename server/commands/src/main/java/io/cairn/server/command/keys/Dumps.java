@@ -2,6 +2,7 @@ package io.cairn.server.command.keys;
 
 import static io.cairn.server.command.TextBytes.ascii;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.KeyAccessStats;
@@ -68,6 +69,9 @@ final class Dumps {
     /** A payload up to this size is built without reserving heap. */
     private static final int SMALL_BYTES = 256 << 10;
 
+    /** A payload is one array. The margin is for the error of the estimate. */
+    private static final long MAX_PAYLOAD_BYTES = Integer.MAX_VALUE - (1 << 20);
+
     private static final int MAX_FREQ = 255;
     private static final RdbReadOptions READING =
             RdbReadOptions.DEFAULT.withChecksum(false).withBufferBytes(BUFFER_BYTES);
@@ -87,7 +91,9 @@ final class Dumps {
             if (!call.batch().mayWaitForDisk()) {
                 throw WouldBlockException.INSTANCE;
             }
-            call.batch().needs().requireHeap(COPIES * bytes(call.batch(), row));
+            long bytes = bytes(call.batch(), row);
+            call.batch().needs().requireHeap(COPIES * bytes);
+            require(bytes <= MAX_PAYLOAD_BYTES, "ERR the value is too large for a DUMP payload");
             payload = Payload.of(call.batch(), row);
         }
         return payload.toArray();
@@ -158,6 +164,9 @@ final class Dumps {
             throw Expiry.invalid("restore");
         }
         byte[] row = value(call, payload);
+        if (ValueType.modules().contains(MetaRow.type(row))) {
+            call.requireCapacity(DataTypes.of(row).bytes(row));
+        }
         if (ttl != 0 && batch.mode().expiresImmediately(dueMillis)) {
             batch.set(call.db(), key, null);
             if (exists) {
@@ -286,7 +295,7 @@ final class Dumps {
         } catch (UnsupportedRdbTypeException e) {
             throw e.isKnown()
                     ? new CommandException("ERR Bad data format: the value for key " + call.text(1)
-                            + " is an array or a module value, which Cairn does not support")
+                            + " is of a type that Cairn does not support: " + e.typeName())
                     : badFormat();
         } catch (RdbException e) {
             throw badFormat();

@@ -15,6 +15,7 @@ import io.cairn.server.command.Handler;
 import io.cairn.server.command.Help;
 import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.KeyUse;
+import io.cairn.server.command.Modules;
 import io.cairn.server.command.OtherKeys;
 import io.cairn.server.command.Reply;
 import java.nio.charset.StandardCharsets;
@@ -147,7 +148,8 @@ public final class CommandCommands {
             return command -> pattern.matchesIgnoringCase(command.name().getBytes(StandardCharsets.US_ASCII));
         }
         if (call.is(3, "module")) {
-            return command -> false;
+            String module = call.text(4);
+            return command -> !module.isEmpty() && Modules.of(command.name()).equals(module);
         }
         throw CommandException.syntax();
     }

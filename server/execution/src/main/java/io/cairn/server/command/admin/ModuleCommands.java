@@ -8,17 +8,17 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Handler;
 import io.cairn.server.command.Help;
-import io.cairn.server.command.Reply;
+import io.cairn.server.command.Modules;
 import java.util.List;
 
 /**
- * MODULE. Cairn has no modules and cannot load any.
+ * MODULE. It lists the built-in {@link Modules}, and loads none.
  *
  * <p><i>Immutable.</i>
  */
 public final class ModuleCommands {
     private static final Handler REFUSE = call -> {
-        throw new CommandException("ERR MODULE command not allowed. Cairn has no modules.");
+        throw new CommandException("ERR MODULE command not allowed. Cairn cannot load modules.");
     };
 
     private ModuleCommands() {}
@@ -27,11 +27,11 @@ public final class ModuleCommands {
     public static List<Command> commands() {
         return List.of(Command.container("module")
                 .group("server")
-                .sub(sub("list", 2, call -> Reply.EMPTY_ARRAY))
+                .sub(sub("list", 2, call -> Modules.list()))
                 .sub(sub("load", -3, REFUSE).flags(NO_ASYNC_LOADING))
                 .sub(sub("loadex", -3, REFUSE).flags(NO_ASYNC_LOADING))
                 .sub(sub("unload", 3, REFUSE).flags(NO_ASYNC_LOADING))
-                .sub(Help.of("module", "server", "LIST", "    Return an empty list: Cairn has no modules."))
+                .sub(Help.of("module", "server", "LIST", "    List the modules whose data types are built in."))
                 .build());
     }
 

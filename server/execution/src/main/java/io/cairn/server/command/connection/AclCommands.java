@@ -25,6 +25,8 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -35,28 +37,6 @@ import java.util.stream.IntStream;
  * <p><i>Thread-safe.</i>
  */
 public final class AclCommands {
-    private static final List<String> CATEGORIES = List.of(
-            "keyspace",
-            "read",
-            "write",
-            "set",
-            "sortedset",
-            "list",
-            "hash",
-            "string",
-            "bitmap",
-            "hyperloglog",
-            "geo",
-            "stream",
-            "pubsub",
-            "admin",
-            "fast",
-            "slow",
-            "blocking",
-            "dangerous",
-            "connection",
-            "transaction",
-            "scripting");
     private static final String NO_FILE =
             "ERR This Redis instance is not configured to use an ACL file. You may want to"
                     + " specify users via the ACL SETUSER command and then issue a CONFIG REWRITE (assuming you have a Redis"
@@ -146,11 +126,13 @@ public final class AclCommands {
 
     private Reply categories(Call call) {
         requireAtMost(3, call);
+        Set<String> categories = new TreeSet<>();
+        table.get().all().forEach(entry -> categories.addAll(entry.command().categories()));
         if (call.count() == 2) {
-            return Reply.array(CATEGORIES.stream().map(Reply::bulk).toList());
+            return Reply.array(categories.stream().map(Reply::bulk).toList());
         }
         String category = call.text(2).toLowerCase(Locale.ROOT);
-        if (!CATEGORIES.contains(category)) {
+        if (!categories.contains(category)) {
             throw new CommandException("ERR Unknown category '" + call.text(2) + "'");
         }
         return Reply.array(table.get().all().stream()

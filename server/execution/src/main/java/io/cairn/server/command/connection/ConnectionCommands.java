@@ -16,6 +16,7 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Compatibility;
 import io.cairn.server.command.Flag;
+import io.cairn.server.command.Modules;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.Secrets;
 import io.cairn.server.session.Session;
@@ -179,7 +180,7 @@ public final class ConnectionCommands {
         addField(pairs, "id", Reply.integer(session.id()));
         addField(pairs, "mode", Reply.bulk(inCluster ? "cluster" : "standalone"));
         addField(pairs, "role", Reply.bulk(role.get()));
-        addField(pairs, "modules", Reply.EMPTY_ARRAY);
+        addField(pairs, "modules", Modules.list());
         return new Reply.Pairs(pairs);
     }
 
