@@ -17,7 +17,8 @@ public enum ValueType {
     ZSET("zset", 3, 5, true),
     HASH("hash", 4, 4, true),
     STREAM("stream", 5, 15, false),
-    JSON("ReJSON-RL", 6, "ReJSON", "json.");
+    JSON("ReJSON-RL", 6, "ReJSON", "json."),
+    BLOOM("MBbloom--", 7, "bf", "bf.");
 
     /** The RDB type of all values that are transferred as a {@link ModuleValue}. */
     public static final int RDB_MODULE = 7;

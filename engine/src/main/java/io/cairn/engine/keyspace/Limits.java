@@ -6,7 +6,7 @@ package io.cairn.engine.keyspace;
  * <p>A negative {@code listMaxListpackSize} is a size class as in Redis (-1 to -5 for 4, 8, 16, 32 and 64 KiB).
  * {@code streamNodeMaxEntries} is the number of entries that approximate trimming removes together.
  * {@code streamIdmpDuration} (seconds) and {@code streamIdmpMaxsize} (per producer) limit how new streams track
- * idempotent messages.
+ * idempotent messages, and {@code bloom} has the parameters of new Bloom filters.
  *
  * <p><i>Immutable.</i>
  */
@@ -21,11 +21,13 @@ public record Limits(
         long stringMaxBytes,
         int streamNodeMaxEntries,
         int streamIdmpDuration,
-        int streamIdmpMaxsize) {
+        int streamIdmpMaxsize,
+        BloomDefaults bloom) {
     private static final long STRING_MAX_BYTES = 512L << 20;
 
     /** The defaults of Redis 7.0. */
-    public static final Limits DEFAULT = new Limits(512, 64, 512, 128, 64, -2, 3000, STRING_MAX_BYTES, 100, 100, 100);
+    public static final Limits DEFAULT =
+            new Limits(512, 64, 512, 128, 64, -2, 3000, STRING_MAX_BYTES, 100, 100, 100, BloomDefaults.DEFAULT);
 
     /** Creates limits with the given collection thresholds and the defaults for HyperLogLogs, strings and streams. */
     public Limits(
@@ -46,7 +48,8 @@ public record Limits(
                 STRING_MAX_BYTES,
                 100,
                 100,
-                100);
+                100,
+                BloomDefaults.DEFAULT);
     }
 
     /** Returns a copy with a different {@code streamNodeMaxEntries}. */
@@ -62,6 +65,7 @@ public record Limits(
                 stringMaxBytes,
                 entries,
                 streamIdmpDuration,
-                streamIdmpMaxsize);
+                streamIdmpMaxsize,
+                bloom);
     }
 }

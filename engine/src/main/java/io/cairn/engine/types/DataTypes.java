@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.types.bloom.BloomType;
 import io.cairn.engine.types.element.BatchElements;
 import io.cairn.engine.types.element.CheckedRows;
 import io.cairn.engine.types.hash.HashType;
@@ -38,6 +39,7 @@ public final class DataTypes {
             case HASH -> HashType.INSTANCE;
             case STREAM -> StreamType.INSTANCE;
             case JSON -> JsonType.INSTANCE;
+            case BLOOM -> BloomType.INSTANCE;
         };
     }
 

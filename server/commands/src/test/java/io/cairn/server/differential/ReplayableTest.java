@@ -2,6 +2,7 @@ package io.cairn.server.differential;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.engine.keyspace.BloomDefaults;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
@@ -83,7 +84,8 @@ final class ReplayableTest {
                 1L << 10 + random.nextInt(10),
                 1 + random.nextInt(5),
                 1 + random.nextInt(200),
-                1 + random.nextInt(20));
+                1 + random.nextInt(20),
+                BloomDefaults.DEFAULT);
     }
 
     /** The digest of each key, without the idempotent messages that have expired by the given time. */

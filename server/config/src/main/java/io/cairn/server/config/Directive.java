@@ -38,6 +38,8 @@ public record Directive(
     public enum Kind {
         YES_NO,
         INTEGER,
+        /** A decimal number above 0 and below 1. */
+        PROBABILITY,
         /** Bytes, with units: {@code 100mb} is 1024-based, {@code 100m} 1000-based. */
         MEMORY,
         /** A memory size or a percentage. */
@@ -230,6 +232,7 @@ public record Directive(
             case MEMORY ->
                 Long.toString(inRange(min < 0 && word.startsWith("-") ? integer(word) : MemorySize.parse(word)));
             case MEMORY_SHARE -> share(word);
+            case PROBABILITY -> probability(word);
             case EVENTS -> EventClasses.parse(word).letters();
             case FILE_NAME -> {
                 if (word.indexOf('/') >= 0 || word.indexOf('\\') >= 0) {
@@ -263,6 +266,14 @@ public record Directive(
             case CHOICE -> choice(word);
             default -> word;
         };
+    }
+
+    private static String probability(String word) {
+        double value = DECIMAL.matcher(word).matches() ? Double.parseDouble(word) : 0;
+        if (value <= 0 || value >= 1) {
+            throw new ConfigException("argument must be a number above 0 and below 1");
+        }
+        return BigDecimal.valueOf(value).stripTrailingZeros().toPlainString();
     }
 
     private String share(String word) {
@@ -499,6 +510,7 @@ public record Directive(
     public @Nullable String range() {
         return switch (kind) {
             case YES_NO -> "yes, no";
+            case PROBABILITY -> "above 0 and below 1";
             case CHOICE -> String.join(", ", choices);
             case INTEGER -> max == Long.MAX_VALUE ? min + " or more" : min + " to " + max;
             case MEMORY -> "bytes, kb, mb, gb";

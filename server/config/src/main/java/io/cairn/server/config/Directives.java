@@ -1,5 +1,6 @@
 package io.cairn.server.config;
 
+import io.cairn.engine.keyspace.BloomDefaults;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.server.config.Directive.Kind;
 import io.cairn.server.config.Directive.Section;
@@ -551,6 +552,17 @@ public final class Directives {
     public static final Directive HLL_SPARSE = ENCODINGS
             .directive(Kind.MEMORY, "hll-sparse-max-bytes", "3000")
             .doc("Maximum size of a HyperLogLog in the sparse encoding.");
+    public static final Directive BLOOM_RATE = ENCODINGS
+            .directive(Kind.PROBABILITY, "bf-error-rate", "0.01")
+            .doc("False positive rate of a Bloom filter that is created without one. Rates above 0.25 count as 0.25.");
+    public static final Directive BLOOM_CAPACITY = ENCODINGS
+            .directive(Kind.INTEGER, "bf-initial-size", "100")
+            .range(1, BloomDefaults.MAX_CAPACITY)
+            .doc("Capacity of a Bloom filter that is created without one.");
+    public static final Directive BLOOM_EXPANSION = ENCODINGS
+            .directive(Kind.INTEGER, "bf-expansion-factor", "2")
+            .range(0, BloomDefaults.MAX_EXPANSION)
+            .doc("Growth factor of a Bloom filter that is created without one. With 0, the filter does not grow.");
 
     /** All directives, in the order of the documentation. */
     public static final List<Directive> ALL = Stream.of(

@@ -2,6 +2,7 @@ package io.cairn.server.config;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.BloomDefaults;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.maintenance.Eviction;
@@ -257,7 +258,10 @@ public final class EngineSettings {
             Directives.MAX_BULK,
             Directives.STREAM_NODE_ENTRIES,
             Directives.STREAM_IDMP_DURATION,
-            Directives.STREAM_IDMP_MAXSIZE
+            Directives.STREAM_IDMP_MAXSIZE,
+            Directives.BLOOM_RATE,
+            Directives.BLOOM_CAPACITY,
+            Directives.BLOOM_EXPANSION
         }) {
             configuration.follow(limit, value -> context.configure(old -> old.withLimits(limits())));
         }
@@ -333,7 +337,11 @@ public final class EngineSettings {
                 number(Directives.MAX_BULK),
                 configuration.count(Directives.STREAM_NODE_ENTRIES),
                 (int) number(Directives.STREAM_IDMP_DURATION),
-                (int) number(Directives.STREAM_IDMP_MAXSIZE));
+                (int) number(Directives.STREAM_IDMP_MAXSIZE),
+                new BloomDefaults(
+                        Double.parseDouble(configuration.text(Directives.BLOOM_RATE)),
+                        number(Directives.BLOOM_CAPACITY),
+                        (int) number(Directives.BLOOM_EXPANSION)));
     }
 
     private static void sync(Engine engine, SyncPolicy policy) {

@@ -46,6 +46,11 @@ record Sample(
                             default -> List.of("JSON.STRAPPEND", key, "$.s", '"' + text(n) + '"');
                         },
                         key -> List.of("JSON.GET", key));
+            case BLOOM ->
+                new Sample(
+                        key -> List.of(List.of("BF.RESERVE", key, 1e-9, 20, "EXPANSION", 80)),
+                        (key, n) -> List.of("BF.ADD", key, text(n)),
+                        key -> List.of("DUMP", key));
         };
     }
 

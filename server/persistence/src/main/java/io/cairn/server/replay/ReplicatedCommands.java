@@ -4,6 +4,7 @@ import io.cairn.server.cluster.client.SlotRemoval;
 import io.cairn.server.cluster.client.Succession;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.admin.DatabaseCommands;
+import io.cairn.server.command.bloom.BloomCommands;
 import io.cairn.server.command.functions.FunctionCommands;
 import io.cairn.server.command.functions.FunctionEngine;
 import io.cairn.server.command.geo.GeoCommands;
@@ -44,6 +45,7 @@ public final class ReplicatedCommands {
         all.addAll(HyperLogLogCommands.commands());
         all.addAll(StreamCommands.commands());
         all.addAll(JsonCommands.commands());
+        all.addAll(BloomCommands.commands());
         all.addAll(new FunctionCommands(functions).commands());
         all.addAll(DatabaseCommands.commands());
         return all;
