@@ -53,6 +53,7 @@ final class ParallelReadsIT {
         commands.add("HSET hash " + words("m# #", MEMBERS));
         commands.add("ZADD zset " + words("# m#", MEMBERS));
         commands.add("SADD set " + words("m#", MEMBERS));
+        commands.add("BF.INSERT filter CAPACITY 1000000 ITEMS " + words("m#", KEYS));
         commands.add("MSET " + words("k# #", KEYS));
         send(commands);
         flush(server);
@@ -200,6 +201,10 @@ final class ParallelReadsIT {
                 List.of("MGET " + words("k#", KEYS)),
                 List.of("HMGET hash " + words("m#", KEYS)),
                 List.of("SMISMEMBER set " + words("m#", KEYS)),
+                List.of("BF.MEXISTS filter " + words("m#", KEYS)),
+                List.of("BF.MADD filter " + words("n#", KEYS)),
+                List.of("BF.MADD filter " + words("n#", 2 * MEMBERS)), // too many for a dry run
+                List.of("BF.ADD filter item"),
                 List.of("ZMSCORE zset " + words("m#", KEYS)));
         for (List<String> commands : cases) {
             assertParallel(commands.get(0), "(disk|read)-.*", () -> send(commands));
