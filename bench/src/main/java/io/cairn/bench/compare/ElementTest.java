@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.bloom.RedisBloomProtocol.BloomFilterCommand;
 
 /**
  * A workload on collections of a given size: its request, and the data that is loaded first.
@@ -54,6 +55,8 @@ enum ElementTest {
     XLEN("XLEN", "stream"),
     /** Reads the last ten entries of a stream. */
     XREVRANGE("XREVRANGE", "stream", "+", "-", "COUNT", "10"),
+    /** Adds new items to a Bloom filter that is reserved for the given number. */
+    BF_ADD("BF.ADD", "bloom", "item:" + ElementTest.RANDOM + ElementTest.RANDOM),
     /** Deletes a set, with one request per round. */
     DEL("DEL", "set");
 
@@ -110,6 +113,7 @@ enum ElementTest {
             case "hash" -> client.hlen(key);
             case "zset" -> client.zcard(key);
             case "stream" -> client.xlen(key);
+            case "bloom" -> (Long) client.sendCommand(BloomFilterCommand.CARD, key);
             default -> throw new IllegalStateException(this + " uses no collection");
         };
     }
@@ -128,7 +132,7 @@ enum ElementTest {
     /** Returns whether the requests leave the size unchanged, so that one load serves several rounds. */
     boolean keepsSize() {
         return switch (this) {
-            case LPUSH, LPOP, RPOP, SADD, SPOP, ZPOPMIN, XADD, DEL -> false;
+            case LPUSH, LPOP, RPOP, SADD, SPOP, ZPOPMIN, XADD, BF_ADD, DEL -> false;
             default -> true;
         };
     }
@@ -150,6 +154,7 @@ enum ElementTest {
             case HGETALL -> loader.hashes("hash:", count, FIELDS);
             case ZADD, ZPOPMIN, ZRANGE, ZSCORE, ZRANK, ZCOUNT -> loader.scores("zset", count);
             case XADD, XLEN, XREVRANGE -> loader.stream("stream", count);
+            case BF_ADD -> loader.bloomFilter("bloom", count);
         }
     }
 }

@@ -45,6 +45,13 @@ public final class CollectionFiller implements AutoCloseable {
         await(0);
     }
 
+    /** Reserves an empty Bloom filter with a false positive rate of 0.01. */
+    public void bloomFilter(String key, long capacity) {
+        client.del(key);
+        send("BF.RESERVE", List.of(ascii(key), ascii("0.01"), ascii(Long.toString(capacity))));
+        await(0);
+    }
+
     /** Loads strings. */
     public void strings(String prefix, long count) {
         for (long i = 0; i < count; i++) {
