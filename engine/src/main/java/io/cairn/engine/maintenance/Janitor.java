@@ -244,7 +244,8 @@ public final class Janitor {
         replaced.expire();
         retention.runOnce();
         if (context.keyspace().store() instanceof DiskStore disk) {
-            disk.usableBytes(active.usableBytes());
+            // The disk of a store with a limit is sized for twice that limit, however much is free now.
+            disk.usableBytes(active.usableBytes(), diskEvictor.maxBytes() > 0 ? 0 : space.spareBytes());
         }
         return false;
     }

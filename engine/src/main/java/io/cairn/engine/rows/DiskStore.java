@@ -62,8 +62,13 @@ public interface DiskStore extends RowStore {
      */
     void reclaimDeleted(long nowMillis, LongSupplier spareBytes);
 
-    /** Reports the usable disk space, so that background compactions can be sized to fit. */
-    void usableBytes(long bytes);
+    /**
+     * Reports the usable disk space, so that background compactions can be sized to fit. One thread calls this at least
+     * once per second.
+     *
+     * @param spareBytes the part of it on which outdated rows may draw, so that compactions write less
+     */
+    void usableBytes(long bytes, long spareBytes);
 
     /**
      * Runs a full compaction, which frees all space used by deleted rows. It takes as long as reading the entire store.

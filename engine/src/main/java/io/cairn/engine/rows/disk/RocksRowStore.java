@@ -710,8 +710,12 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public void usableBytes(long bytes) {
-        writer.limitCompactionSize(bytes);
+    public void usableBytes(long bytes, long spareBytes) {
+        // Changing options writes a file, and no compaction can run on a full disk anyway.
+        if (bytes >= RocksWriter.OPTIONS_BYTES) {
+            writer.limitCompactionSize(bytes);
+            pacer.sizeLevels(spareBytes);
+        }
     }
 
     @Override

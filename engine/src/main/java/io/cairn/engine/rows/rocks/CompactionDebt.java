@@ -1,15 +1,13 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
-import java.util.List;
-import org.rocksdb.ColumnFamilyOptions;
 
 /**
  * Measures how far compaction is behind, on a scale from 0 for not at all to 1 for the most that is tolerated. The debt
  * is the largest of three ratios:
  *
  * <ul>
- *   <li>Level 0 files, which every read must check, from the compaction trigger to RocksDB's slowdown trigger.
+ *   <li>Level 0 files, which every read must check, from their normal number to RocksDB's slowdown trigger.
  *   <li>Outdated rows in relation to the live data. They are estimated from the bytes above the last level that exceed
  *       the normal shape of the tree, and from the share of recently flushed rows that replaced another. New keys
  *       therefore do not count, and neither do the files from before the start.
@@ -57,44 +55,25 @@ final class CompactionDebt {
         double excessGarbage = 0;
         double live = 0;
         for (Family family : Family.values()) {
-            Levels levels = Levels.parse(database.text(family, "rocksdb.levelstats"));
+            Levels levels = Levels.of(database, family);
             double share = replacingShares[family.ordinal()];
-            upperBytes[family.ordinal()] = levels.upperBytes;
-            live += levels.lastBytes + (1 - share) * levels.upperBytes;
+            upperBytes[family.ordinal()] = levels.upperBytes();
+            live += levels.lastBytes() + (1 - share) * levels.upperBytes();
 
-            ColumnFamilyOptions options = database.tuning().familyOptions(family);
+            LevelTargets targets = database.targets(family);
             long pending = database.property(family, "rocksdb.estimate-pending-compaction-bytes");
-            if (options.disableAutoCompactions() || pending == 0) {
+            if (targets.configured().disableAutoCompactions() || pending == 0) {
                 continue;
             }
-            int trigger = options.level0FileNumCompactionTrigger();
-            double range = Math.max(1, options.level0SlowdownWritesTrigger() - trigger);
-            debt = Math.max(debt, (levels.level0Files - trigger) / range);
-            if (options.softPendingCompactionBytesLimit() > 0) {
-                debt = Math.max(debt, (double) pending / options.softPendingCompactionBytesLimit());
+            double range = Math.max(1, targets.slowdownFiles() - targets.level0Files());
+            debt = Math.max(debt, (levels.level0Files() - targets.level0Files()) / range);
+            if (targets.softPendingBytes() > 0) {
+                debt = Math.max(debt, (double) pending / targets.softPendingBytes());
             }
-            long normal = options.maxBytesForLevelBase() + levels.lastBytes / UPPER_PART;
-            excessGarbage += share * Math.max(0, levels.upperBytes - normal);
+            long normal = targets.baseBytes() + levels.lastBytes() / UPPER_PART;
+            excessGarbage += share * Math.max(0, levels.upperBytes() - normal);
         }
         double tolerated = Math.max(GARBAGE_SHARE * live, (double) GARBAGE_MEMTABLES * memtableBytes);
         return Math.max(debt, excessGarbage / tolerated);
-    }
-
-    /** The shape of one column family. Unlike the list of its files, it costs little however large the store is. */
-    private record Levels(int level0Files, long upperBytes, long lastBytes) {
-        /** Parses a table with two header lines, and then the number, the files and the MiB of each level. */
-        static Levels parse(String table) {
-            List<String[]> levels =
-                    table.lines().skip(2).map(line -> line.trim().split(" +")).toList();
-            long upperBytes = 0;
-            long lastBytes = 0;
-            for (String[] level : levels) {
-                if (!level[1].equals("0")) {
-                    upperBytes += lastBytes;
-                    lastBytes = Long.parseLong(level[2]) << 20;
-                }
-            }
-            return new Levels(Integer.parseInt(levels.get(0)[1]), upperBytes, lastBytes);
-        }
     }
 }

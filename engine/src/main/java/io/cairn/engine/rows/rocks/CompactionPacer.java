@@ -57,6 +57,7 @@ public final class CompactionPacer {
 
     private final RocksDatabase database;
     private final CompactionDebt debts;
+    private final LevelSizer levels;
     private final long memtableBytes;
     private volatile double debt;
 
@@ -73,6 +74,7 @@ public final class CompactionPacer {
         this.memtableBytes =
                 Math.max(MEMTABLE_BYTES_MIN, database.tuning().options().writeBufferBytes());
         this.debts = new CompactionDebt(database, memtableBytes);
+        this.levels = new LevelSizer(database, Stopwatch::nanos);
     }
 
     /** Accounts for a memtable that RocksDB has received. */
@@ -81,6 +83,12 @@ public final class CompactionPacer {
             Table table = memtable.table(family);
             debts.flushed(family, table.bytes(), table.replacingShare());
         }
+        levels.flushed(memtable.table(LevelTargets.RAISED_FAMILY).bytes());
+    }
+
+    /** Lets the {@link LevelSizer} use part of the given disk space. Call it about once per second. */
+    public void sizeLevels(long spareBytes) {
+        levels.adjust(spareBytes);
     }
 
     /** The debt at the last update. */

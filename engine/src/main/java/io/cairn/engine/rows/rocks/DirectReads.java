@@ -31,14 +31,19 @@ public enum DirectReads {
 
     /** Whether the SST and blob files in a directory are larger than {@code memoryBytes} in total. */
     static boolean isLarger(Path directory, long memoryBytes) {
+        return tableBytes(directory) > memoryBytes;
+    }
+
+    /** The total size of the SST and blob files in a directory, or 0 if they cannot be listed. */
+    static long tableBytes(Path directory) {
         long bytes = 0;
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.{sst,blob}")) {
             for (Path file : files) {
                 bytes += Files.size(file);
             }
         } catch (IOException e) {
-            return false; // opening the store reports the problem
+            return 0; // opening the store reports the problem
         }
-        return bytes > memoryBytes;
+        return bytes;
     }
 }

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.KeyMayExist;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.MutableDBOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
@@ -90,8 +91,11 @@ public final class RocksDatabase {
     private final boolean isStrict; // false for a salvage, which does without missing and unreadable files
     private final Map<Family, Listing> listings = new ConcurrentHashMap<>();
     private volatile Corruption corruption = new Corruption();
+    private volatile LevelTargets sizedTargets;
 
-    private RocksDatabase(String what, RocksDB db, RocksTuning tuning, List<ColumnFamilyHandle> handles) {
+    private RocksDatabase(
+            String what, RocksDB db, RocksTuning tuning, List<ColumnFamilyHandle> handles, LevelTargets targets) {
+        this.sizedTargets = targets;
         this.gate = new Gate(what);
         this.db = db;
         this.tuning = tuning;
@@ -126,16 +130,17 @@ public final class RocksDatabase {
      */
     public static RocksDatabase open(Path directory, RocksTuning tuning, boolean readOnly) {
         List<ColumnFamilyHandle> handles = new ArrayList<>();
+        LevelTargets targets = tuning.startTargets(directory);
         RocksDB db;
         try {
             db = readOnly
                     ? openReadOnly(directory, tuning, handles)
-                    : RocksDB.open(tuning.databaseOptions(), directory.toString(), tuning.families(), handles);
+                    : RocksDB.open(tuning.databaseOptions(), directory.toString(), tuning.families(targets), handles);
         } catch (RocksDBException e) {
             tuning.close();
             throw RocksFailures.ofOpen(directory, e);
         }
-        RocksDatabase database = new RocksDatabase(readOnly ? "checkpoint" : "row store", db, tuning, handles);
+        RocksDatabase database = new RocksDatabase(readOnly ? "checkpoint" : "row store", db, tuning, handles, targets);
         try {
             requireIds(directory, handles);
             if (database.isStrict) {
@@ -324,6 +329,21 @@ public final class RocksDatabase {
                 .mapToLong(family -> property(family, "rocksdb.live-sst-files-size")
                         + property(family, "rocksdb.live-blob-file-size"))
                 .sum();
+    }
+
+    /** The current targets of a column family. */
+    LevelTargets targets(Family family) {
+        return family == LevelTargets.RAISED_FAMILY ? sizedTargets : LevelTargets.of(tuning.familyOptions(family));
+    }
+
+    /** Changes the targets of the column family that {@link LevelSizer} adjusts. RocksDB writes an options file. */
+    void setTargets(LevelTargets targets) {
+        work("change the sizes of its levels", open -> {
+            MutableColumnFamilyOptions.MutableColumnFamilyOptionsBuilder changed = MutableColumnFamilyOptions.builder();
+            targets.applyTo(changed);
+            open.setOptions(handle(LevelTargets.RAISED_FAMILY), changed.build());
+        });
+        sizedTargets = targets;
     }
 
     // ---- reads

@@ -4,6 +4,7 @@ import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.StorageException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -69,6 +70,21 @@ public final class RocksTuning implements AutoCloseable {
     private static final int LEVEL_0_FILES = 12;
     private static final int LEVEL_0_MEMTABLES = 6;
 
+    /** The options that {@link LevelSizer} changes or relies on. */
+    private static final List<String> LEVEL_OPTIONS = List.of(
+            "compaction_style",
+            "disable_auto_compactions",
+            "level_compaction_dynamic_level_bytes",
+            "max_bytes_for_level_base",
+            "level0_file_num_compaction_trigger",
+            "level0_slowdown_writes_trigger",
+            "level0_stop_writes_trigger",
+            "soft_pending_compaction_bytes_limit",
+            "hard_pending_compaction_bytes_limit");
+
+    /** With fewer open files, the reads of a raised level 0 would keep closing and reopening its files. */
+    private static final int SIZED_OPEN_FILES = 8 * LevelTargets.RAISED_FILES;
+
     /** A limited compaction reads what it is granted for this period at once, which is at least half a megabyte. */
     private static final long COMPACTION_REFILL_MICROS = 20_000;
 
@@ -95,6 +111,7 @@ public final class RocksTuning implements AutoCloseable {
 
     private final RocksOptions options;
     private final Purpose purpose;
+    private final boolean sizesLevels;
     private final Deque<AutoCloseable> owned = new ArrayDeque<>();
     private final Cache cache;
     private final Statistics statistics;
@@ -109,6 +126,9 @@ public final class RocksTuning implements AutoCloseable {
         RocksLibrary.load();
         this.options = options;
         this.purpose = purpose;
+        this.sizesLevels = purpose == Purpose.LIVE
+                && options.openFilesLimit() >= SIZED_OPEN_FILES
+                && LEVEL_OPTIONS.stream().noneMatch(new OptionString(options.familyOptions())::has);
         long cacheBytes = purpose == Purpose.LIVE ? options.blockCacheBytes() : CHECKPOINT_CACHE_BYTES;
         this.cache = own(blockCache(Math.min(cacheBytes, options.blockCacheBytes())));
         own(options.pool().count(cache::getUsage));
@@ -152,6 +172,40 @@ public final class RocksTuning implements AutoCloseable {
 
     List<ColumnFamilyDescriptor> families() {
         return families;
+    }
+
+    /**
+     * Returns the highest targets that the store in a directory may have had when it was closed. With lower ones, RocksDB
+     * would begin to compact during recovery.
+     */
+    LevelTargets startTargets(Path directory) {
+        ColumnFamilyOptions configured = familyOptions(LevelTargets.RAISED_FAMILY);
+        if (!sizesLevels) {
+            return LevelTargets.of(configured);
+        }
+        return LevelTargets.fitting(
+                configured,
+                LevelTargets.RAISED_FILES * options.writeBufferBytes(),
+                DirectReads.tableBytes(directory),
+                directory.toFile().getUsableSpace());
+    }
+
+    /** Returns the column families with other targets for the one that {@link LevelSizer} adjusts. */
+    List<ColumnFamilyDescriptor> families(LevelTargets targets) {
+        if (!targets.isRaised()) {
+            return families;
+        }
+        ColumnFamilyOptions raised = own(new ColumnFamilyOptions(targets.configured()));
+        targets.applyTo(raised);
+        List<ColumnFamilyDescriptor> all = new ArrayList<>(families);
+        int at = LevelTargets.RAISED_FAMILY.ordinal();
+        all.set(at, new ColumnFamilyDescriptor(all.get(at).getName(), raised));
+        return all;
+    }
+
+    /** Whether {@link LevelSizer} may raise the targets of the levels, which it leaves to an operator who sets them. */
+    boolean sizesLevels() {
+        return sizesLevels;
     }
 
     /** The options for an external SST file that will be ingested. */
@@ -285,7 +339,7 @@ public final class RocksTuning implements AutoCloseable {
         set(names, "level_compaction_dynamic_level_bytes", true);
         set(names, "target_file_size_base", FILE_BYTES);
         // A level 0 compaction rewrites most of level 1, so it waits for many files, at the cost of more filter checks
-        // per read. It also starts when level 0 exceeds the size limit of level 1.
+        // per read. It also starts when level 0 exceeds the size limit of level 1. LevelSizer raises both.
         set(names, "level0_file_num_compaction_trigger", LEVEL_0_FILES);
         set(names, "max_bytes_for_level_base", Math.max(64 << 20, LEVEL_0_MEMTABLES * options.writeBufferBytes()));
         // CompactionPacer throttles writers long before these are reached.

@@ -46,9 +46,11 @@ import org.slf4j.LoggerFactory;
  * <p><i>Thread-safe.</i>
  */
 public final class RocksWriter implements AutoCloseable {
+    /** The free space that a change of options needs, because RocksDB writes them to a new file. */
+    public static final long OPTIONS_BYTES = 1 << 20;
+
     private static final Logger LOG = LoggerFactory.getLogger(RocksWriter.class);
     private static final long MIN_COMPACTION_BYTES = 16 << 20;
-    private static final long OPTIONS_BYTES = 1 << 20;
     private static final long MIN_FILE_BYTES = 8 << 20;
     private static final int MIN_FILES = 64;
 
@@ -337,10 +339,6 @@ public final class RocksWriter implements AutoCloseable {
      * complete, and without a limit a few scattered deletions could make RocksDB rewrite everything at once.
      */
     public synchronized void limitCompactionSize(long usableBytes) {
-        if (usableBytes < OPTIONS_BYTES) {
-            // Changing options writes a file, and no compaction can run now anyway.
-            return;
-        }
         long fitting = Math.max(MIN_COMPACTION_BYTES, Long.highestOneBit(usableBytes / 4));
         if (fitting == compactionBytes || fitting > compactionBytes && fitting <= 2 * compactionBytes) {
             // Small changes are ignored, because each change makes RocksDB write an options file.

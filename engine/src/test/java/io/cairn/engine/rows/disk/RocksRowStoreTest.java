@@ -401,9 +401,9 @@ class RocksRowStoreTest extends RowStoreContract {
         Path rows = directory.resolve("full");
         try (RocksRowStore opened = RocksRowStore.open(rows, RocksOptions.small())) {
             Set<String> before = optionFiles(rows);
-            opened.usableBytes(0);
+            opened.usableBytes(0, 0);
             assertEquals(before, optionFiles(rows));
-            opened.usableBytes(64 << 20);
+            opened.usableBytes(64 << 20, 0);
             assertNotEquals(before, optionFiles(rows));
         }
     }

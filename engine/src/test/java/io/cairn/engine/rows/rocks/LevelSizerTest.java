@@ -1,0 +1,215 @@
+package io.cairn.engine.rows.rocks;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.rows.Family;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rocksdb.MutableColumnFamilyOptions.MutableColumnFamilyOptionsBuilder;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.TickerType;
+
+/** Tests a store of 160 memtables of 64 KiB, which has the proportions of 2 GB of values in 768 MB of memory. */
+class LevelSizerTest {
+    private static final int VALUE_BYTES = 1 << 10;
+    private static final int FLUSH_ROWS = 64;
+    private static final int FLUSH_BYTES = FLUSH_ROWS * VALUE_BYTES;
+    private static final int DATA_FLUSHES = 160;
+    private static final int ROWS = DATA_FLUSHES * FLUSH_ROWS;
+    private static final long CONFIGURED_BYTES = 6 * FLUSH_BYTES;
+    private static final long RAISED_BYTES = 32 * FLUSH_BYTES;
+    private static final long PLENTY = Long.MAX_VALUE;
+
+    @TempDir
+    Path directory;
+
+    private final Random random = new Random(1);
+    private RocksOptions base = RocksOptions.small();
+    private RocksDatabase database;
+    private RocksWriter writer;
+    private SstIngester ingester;
+    private LevelSizer sizer;
+    private long nowNanos;
+
+    private void open(String familyOptions) {
+        RocksOptions options = base.withWriteBufferBytes(FLUSH_BYTES)
+                .withFamilyOption("target_file_size_base=" + 4 * FLUSH_BYTES + ";" + familyOptions);
+        RocksTuning tuning = new RocksTuning(options, RocksTuning.Purpose.LIVE);
+        // The default has a minimum of 64 MiB, and the option string would count as the choice of an operator.
+        tuning.familyOptions(Family.VALUES).setMaxBytesForLevelBase(CONFIGURED_BYTES);
+        database = RocksDatabase.open(directory, tuning, false);
+        writer = new RocksWriter(database, directory);
+        ingester = new SstIngester(database, writer, directory);
+        sizer = new LevelSizer(database, () -> nowNanos);
+    }
+
+    @AfterEach
+    void close() {
+        writer.close();
+    }
+
+    private void load() throws RocksDBException, IOException {
+        for (int from = 0; from < ROWS; from += 4 * FLUSH_ROWS) {
+            ingest(IntStream.range(from, from + 4 * FLUSH_ROWS));
+        }
+    }
+
+    private void ingest(IntStream keys) throws RocksDBException, IOException {
+        byte[] value = new byte[VALUE_BYTES];
+        try (SstFile file = new SstFile(
+                database.tuning(), Family.VALUES, RocksTuning.Placement.ABOVE_OTHER_FILES, ingester.nextFile())) {
+            for (int key : keys.sorted().toArray()) {
+                random.nextBytes(value);
+                file.put(ByteBuffer.allocate(Integer.BYTES).putInt(key).array(), value);
+            }
+            file.finish();
+            ingester.ingest(Family.VALUES, file.path());
+        }
+    }
+
+    private void flushOverwrites() throws RocksDBException, IOException {
+        ingest(random.ints(0, ROWS).distinct().limit(FLUSH_ROWS));
+        sizer.flushed(FLUSH_BYTES);
+    }
+
+    /** Writes as slowly as compaction needs, so that the counts do not depend on the speed of the machine. */
+    private void awaitCompactions() {
+        while (database.property(Family.VALUES, "rocksdb.compaction-pending") > 0
+                || database.property(Family.VALUES, "rocksdb.num-running-compactions") > 0) {
+            LockSupport.parkNanos(1_000_000);
+        }
+    }
+
+    private long compactedBytes() {
+        return database.tuning().statistics().getTickerCount(TickerType.COMPACT_WRITE_BYTES);
+    }
+
+    private MutableColumnFamilyOptionsBuilder actual() throws RocksDBException {
+        return database.db().getOptions(database.handle(Family.VALUES));
+    }
+
+    private long baseBytesAfter(int flushes, int flushBytes, long spareBytes) throws RocksDBException {
+        IntStream.range(0, flushes).forEach(i -> sizer.flushed(flushBytes));
+        sizer.adjust(spareBytes);
+        return actual().maxBytesForLevelBase();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 4.5, 1.5", "false, 10, 1.3"})
+    void spareDiskSpaceHalvesWhatOverwritesCost(boolean hasSpace, double maxAmplification, double maxSpace)
+            throws RocksDBException, IOException {
+        open("");
+        load();
+        long warmedUp = 0;
+        long maxBytes = 0;
+        for (int flush = -DATA_FLUSHES / 2; flush < DATA_FLUSHES; flush++) {
+            warmedUp = flush == 0 ? compactedBytes() : warmedUp;
+            flushOverwrites();
+            sizer.adjust(hasSpace ? PLENTY : 0);
+            maxBytes = Math.max(maxBytes, database.fileBytes());
+            awaitCompactions();
+        }
+        double amplification = (double) (compactedBytes() - warmedUp) / ROWS / VALUE_BYTES;
+        double space = (double) maxBytes / ROWS / VALUE_BYTES;
+        String counts = "compactions write " + amplification + " bytes per byte, and files take " + space;
+        assertTrue(amplification > 2 && amplification < maxAmplification, counts);
+        assertTrue(space < maxSpace, counts);
+    }
+
+    @Test
+    void theBaseSizeIsLimitedByTheDataTheFlushesAndTheDisk() throws RocksDBException, IOException {
+        open("");
+        assertEquals(CONFIGURED_BYTES, baseBytesAfter(32, FLUSH_BYTES, PLENTY));
+        load();
+        assertEquals(RAISED_BYTES, baseBytesAfter(32, 4 * FLUSH_BYTES, PLENTY));
+        assertEquals(RAISED_BYTES / 2, baseBytesAfter(100, FLUSH_BYTES / 2, PLENTY));
+        assertEquals(RAISED_BYTES / 4, baseBytesAfter(0, 0, 2 * RAISED_BYTES));
+        assertEquals(RAISED_BYTES / 4, baseBytesAfter(0, 0, 2 * RAISED_BYTES + FLUSH_BYTES), "a small change");
+        assertEquals(CONFIGURED_BYTES, baseBytesAfter(0, 0, -1));
+    }
+
+    @Test
+    void theConfiguredTargetsReturnWhenWritesEndAndCompactionHasCaughtUp() throws RocksDBException, IOException {
+        open("");
+        load();
+        String configured = actual().build().toString();
+        assertEquals(RAISED_BYTES, baseBytesAfter(32, FLUSH_BYTES, PLENTY));
+        database.db().pauseBackgroundWork();
+        while (!database.isCompactionDue(Family.VALUES)) {
+            flushOverwrites();
+        }
+        nowNanos += TimeUnit.MINUTES.toNanos(4);
+        IntStream.range(0, 32).forEach(second -> sizer.adjust(PLENTY));
+        assertEquals(RAISED_BYTES, actual().maxBytesForLevelBase());
+
+        database.db().continueBackgroundWork();
+        for (int second = 0; second < 32; second++) {
+            awaitCompactions();
+            sizer.adjust(PLENTY);
+        }
+        assertEquals(configured, actual().build().toString());
+    }
+
+    @Test
+    void aRaisedLevel0IsNeitherDebtNorARocksDbStall() throws RocksDBException, IOException {
+        open("");
+        load();
+        long pendingLimit = actual().softPendingCompactionBytesLimit();
+        baseBytesAfter(32, FLUSH_BYTES, PLENTY);
+        database.db().pauseBackgroundWork();
+        CompactionDebt debt = new CompactionDebt(database, FLUSH_BYTES);
+        while (database.level0Files(Family.VALUES) < 70) {
+            flushOverwrites();
+            int files = database.level0Files(Family.VALUES);
+            assertEquals(Math.max(0, files - 32) / 52.0, debt.measure(), 0.01, files + " files");
+        }
+        assertEquals(0, database.property(Family.VALUES, "rocksdb.actual-delayed-write-rate"));
+        assertTrue(actual().softPendingCompactionBytesLimit() > 5 * pendingLimit);
+    }
+
+    @Test
+    void aRestartCausesNoCompaction() throws RocksDBException, IOException {
+        open("");
+        load();
+        baseBytesAfter(32, FLUSH_BYTES, PLENTY);
+        while (database.level0Files(Family.VALUES) < 20) {
+            flushOverwrites();
+        }
+        close();
+        open("");
+        sizer.adjust(PLENTY);
+        awaitCompactions();
+        assertEquals(20, database.level0Files(Family.VALUES));
+    }
+
+    @Test
+    void aStoreWithFewOpenFilesKeepsLevel0Small() throws RocksDBException, IOException {
+        base = RocksOptions.defaults(MemoryBudget.of(0), 2, 64);
+        open("");
+        load();
+        assertEquals(CONFIGURED_BYTES, baseBytesAfter(32, FLUSH_BYTES, PLENTY));
+    }
+
+    @Test
+    void targetsThatTheOperatorHasSetAreLeftAlone() throws RocksDBException, IOException {
+        open("level0_file_num_compaction_trigger=4");
+        load();
+        assertEquals(CONFIGURED_BYTES, baseBytesAfter(32, FLUSH_BYTES, PLENTY));
+        close();
+        open("level0_file_num_compaction_trigger=4");
+        assertFalse(database.targets(Family.VALUES).isRaised());
+        assertEquals(4, actual().level0FileNumCompactionTrigger());
+    }
+}
