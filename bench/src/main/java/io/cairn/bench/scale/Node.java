@@ -10,6 +10,7 @@ import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.Usage;
 import java.io.IOException;
 import java.util.Locale;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +65,18 @@ final class Node implements AutoCloseable {
     /** Sends requests from another thread, and takes a sample ten times per second meanwhile. */
     Measurement measure(Clients clients, int seconds, Traffic.Generator generator, Sampler sampler)
             throws IOException, InterruptedException {
-        FutureTask<Measurement> measurement = new FutureTask<>(() -> measure(clients, seconds, generator));
+        return sampled(() -> measure(clients, seconds, generator), sampler);
+    }
+
+    /** Sends a number of requests in the same way. */
+    Measurement complete(Clients clients, long requests, Traffic.Generator generator, Sampler sampler)
+            throws IOException, InterruptedException {
+        return sampled(() -> complete(clients, requests, generator), sampler);
+    }
+
+    private static Measurement sampled(Callable<Measurement> requests, Sampler sampler)
+            throws IOException, InterruptedException {
+        FutureTask<Measurement> measurement = new FutureTask<>(requests);
         Thread sender = new Thread(measurement, "send-requests");
         sender.setDaemon(true);
         sender.start();
@@ -98,7 +110,7 @@ final class Node implements AutoCloseable {
         return new Load(new Traffic(generator), clients.pipeline(), clients.perSecond());
     }
 
-    private Usage usage() {
+    Usage usage() {
         return Usage.of(server.pid());
     }
 

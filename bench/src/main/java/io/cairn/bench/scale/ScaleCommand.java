@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
@@ -48,7 +49,7 @@ public final class ScaleCommand implements Callable<Integer> {
                 "grown: the same on a node that started empty, and after its restart.",
                 "hot: a large hot set against a small one, in 1024 MiB.",
                 "json: the compression ratio.",
-                "overwrites: space and stalls under overwrites of 1 KB, in 768 MiB.",
+                "overwrites: rate, bytes written and space under sustained overwrites of 1 KB, in 768 MiB.",
                 "pressure: a full resync of the first of --keys beside large requests; Cairn only.",
                 "largest: overwrites, kill -9, GET, full resync and backup; Cairn only.",
                 "none: only draw the --chart.",
@@ -108,6 +109,13 @@ public final class ScaleCommand implements Callable<Integer> {
     private long overwrittenKeys;
 
     @Option(
+            names = "--overwrite-periods",
+            defaultValue = "4",
+            description = "Its measured periods, after two of warm-up. Each has half as many SETs as there are keys."
+                    + " Default: ${DEFAULT-VALUE}")
+    private int overwritePeriods;
+
+    @Option(
             names = "--largest-keys",
             defaultValue = "200000000",
             description = "The keys of the part largest. Default: ${DEFAULT-VALUE}")
@@ -135,6 +143,9 @@ public final class ScaleCommand implements Callable<Integer> {
     /** Runs the selected parts. */
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (overwritePeriods < 1) {
+            throw new ParameterException(spec.commandLine(), "--overwrite-periods must be at least 1");
+        }
         try (Testbed testbed = new Testbed(options, spec.commandLine().getOut())) {
             for (Part part : parts) {
                 run(part, testbed, new Node.Clients(connections, pipeline));
@@ -162,7 +173,9 @@ public final class ScaleCommand implements Callable<Integer> {
             }
             case HOT -> new HotSets(testbed, disk, clients, hotAmong, hotSmall, hotLarge).run(phases);
             case JSON -> new DiskSpace(testbed, disk, clients).compression(jsonKeys);
-            case OVERWRITES -> new DiskSpace(testbed, disk, clients).overwrites(overwrittenKeys);
+            case OVERWRITES ->
+                new Overwrites(testbed, disk, clients, Dataset.Group.strings(overwrittenKeys, Value.LONG))
+                        .run(overwritePeriods);
             case PRESSURE ->
                 new MemoryPressure(testbed, disk, clients, Dataset.Group.strings(keys.get(0), Value.SHORT)).run();
             case LARGEST -> manyKeys.apply(largestKeys).operations();

@@ -113,6 +113,13 @@ class RunnerIT {
     }
 
     @Test
+    void measuresOverwritesAfterALoadWithSet() {
+        String printed = print("scale --servers cairn --memory 0 --parts overwrites --overwritten-keys 2000"
+                + " --overwrite-periods 1 --clients 3 --seconds 1");
+        assertTrue(printed.matches("(?s).*steady state[^\\n]* B written.*"), printed);
+    }
+
+    @Test
     void replicatesColdWritesOnASlowDisk() {
         String printed = print("slow-disk --servers cairn --memory 0 --parts replica --disk slow --hashes 500"
                 + " --clients 3 --seconds 1 --warmup 0 --write-seconds 1");

@@ -1,0 +1,111 @@
+package io.cairn.bench.scale;
+
+import io.cairn.bench.process.SlowDisk;
+import io.cairn.bench.process.Usage;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.LongSummaryStatistics;
+import java.util.SplittableRandom;
+
+/**
+ * Measures sustained overwrites in the steady state. The node starts empty and is loaded with SET, so that its levels
+ * have the shape that writes give them. Periods are counted in requests, because that shape depends on the bytes written
+ * and not on the time.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+record Overwrites(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Group strings) {
+    /** The periods that overwrite the size of the data once, and are not part of the steady state. */
+    private static final int WARMUP_PERIODS = 2;
+
+    private static final long MEGABYTES = 768;
+
+    /** Overwrites at full speed, and then mixes reads and writes at the maximum rate and at half of it. */
+    void run(int steadyPeriods) throws IOException, InterruptedException {
+        testbed.run("overwrites", null, product -> {
+            try (Node node = testbed.startEmpty(product, testbed.megabytes(MEGABYTES), disk)) {
+                testbed.print("load", node.complete(clients, strings.keys().count(), this::insert));
+                for (int i = 1; i <= WARMUP_PERIODS; i++) {
+                    period("warm-up " + i, node, new LongSummaryStatistics());
+                }
+                Usage before = node.usage();
+                List<Measurement> periods = new ArrayList<>();
+                LongSummaryStatistics sizes = new LongSummaryStatistics();
+                for (int i = 1; i <= steadyPeriods; i++) {
+                    periods.add(period("period " + i, node, sizes));
+                }
+                summarize(periods, node.usage().since(before), sizes);
+                mixed(node);
+                testbed.print("condition", "%s", node.condition());
+            }
+        });
+    }
+
+    private byte[][] insert(long sequence, SplittableRandom random) {
+        return Traffic.command(
+                "SET", strings.keys().scattered(sequence), strings.value().next(random));
+    }
+
+    /** Runs one period, and adds the sizes of the row store during it to the given ones. */
+    private Measurement period(String what, Node node, LongSummaryStatistics allSizes)
+            throws IOException, InterruptedException {
+        LongSummaryStatistics sizes = new LongSummaryStatistics();
+        Measurement sets = node.complete(
+                clients,
+                Math.max(1, strings.keys().count() / WARMUP_PERIODS),
+                strings.overwrites(),
+                () -> sizes.accept(Datasets.tableBytes(node.server().directory())));
+        testbed.print(what, "%s; longest %,.0f ms; row store %s", sets, sets.millis(100), relative(sizes));
+        allSizes.combine(sizes);
+        return sets;
+    }
+
+    private void summarize(List<Measurement> periods, Usage usage, LongSummaryStatistics sizes) {
+        long sets = periods.stream().mapToLong(each -> each.outcome().done()).sum();
+        double perSecond = sets
+                / periods.stream().mapToDouble(each -> each.outcome().seconds()).sum();
+        testbed.print(
+                "steady state",
+                "%,.0f SET/s; per SET: %s µs CPU, %,d B written",
+                perSecond,
+                usage.cpuPer(sets),
+                usage.writtenBytes() / sets);
+        testbed.print(
+                "slowest second",
+                "%.2f of the mean; longest request %,.0f ms",
+                periods.stream()
+                                .mapToLong(each -> each.outcome().slowestSecond())
+                                .min()
+                                .orElseThrow()
+                        / perSecond,
+                periods.stream().mapToDouble(each -> each.millis(100)).max().orElseThrow());
+        testbed.print("row store", "%s", relative(sizes));
+    }
+
+    private String relative(LongSummaryStatistics sizes) {
+        return String.format(
+                Locale.ROOT,
+                "%.2f times the live data on average, %.2f at most",
+                sizes.getAverage() / strings.bytes(),
+                (double) sizes.getMax() / strings.bytes());
+    }
+
+    private void mixed(Node node) throws IOException {
+        Traffic.Generator gets = strings.gets();
+        Traffic.Generator sets = strings.overwrites();
+        Traffic.Generator mix = (sequence, random) -> (random.nextBoolean() ? gets : sets).command(sequence, random);
+        int seconds = testbed.options().seconds;
+        Measurement max = node.measure(new Node.Clients(clients.connections(), 1), seconds, mix);
+        testbed.print("GET and SET, P=1", max);
+        Measurement half =
+                node.measure(new Node.Clients(clients.connections(), 1, max.perSecond() / 2), 2 * seconds, mix);
+        testbed.print(
+                "at half that rate",
+                "p99 is %.1f times p50 (%.2f ms); %s",
+                half.millis(99) / half.millis(50),
+                half.millis(50),
+                half);
+    }
+}
