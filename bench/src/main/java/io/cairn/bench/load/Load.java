@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>This class has its own client, because one thread must drive many non-blocking connections and only count the
  * replies. Otherwise the load generator would compete with the server for CPU time.
  *
- * <p><i>Confined to the calling thread</i>, except for {@link #stop}.
+ * <p>Only {@link #stop} may be called from another thread.
+ *
+ * <p><i>Confined to the calling thread.</i>
  */
 public final class Load {
     private static final long MAX_MICROS = 600_000_000;
