@@ -1,7 +1,9 @@
 package io.cairn.server.command.json;
 
+import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import io.cairn.server.command.CommandException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +16,16 @@ import org.jspecify.annotations.Nullable;
 final class Regex {
     /** The largest expression of a client, with its counted repetitions written out. RE2/J has no such limit. */
     static final int MAX_SIZE = 4096;
+
+    /** Redis treats an expression of about this size as invalid too. */
+    private static final int MAX_REPLAYED_SIZE = 1 << 20;
+
+    /** RE2/J 1.8 loops forever when it folds the case of these letters, which are newer than its tables. */
+    private static final int FIRST_UNFOLDABLE = 0x1C80;
+
+    private static final int LAST_UNFOLDABLE = 0x1C88;
+    private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[a-zA-Z]*i");
+    private static final Pattern CHARACTER = Pattern.compile("(?s)\\\\x\\{0*([0-9a-fA-F]{1,6})\\}|\\\\?(.)");
 
     private static final int COMPILE_STEPS = 32;
     private static final int MAX_COUNT = 1000;
@@ -28,7 +40,10 @@ final class Regex {
         this.size = size(source);
         work.limit(size, MAX_SIZE, "ERR the regular expression is too large");
         work.search(size * COMPILE_STEPS);
-        this.pattern = compile(source);
+        if (IGNORES_CASE.matcher(source).find() && coversUnfoldable(source)) {
+            throw new CommandException("ERR a regular expression that ignores case cannot cover U+1C80 to U+1C88");
+        }
+        this.pattern = size > MAX_REPLAYED_SIZE ? null : compile(source);
     }
 
     private static @Nullable Pattern compile(String source) {
@@ -37,6 +52,24 @@ final class Regex {
         } catch (PatternSyntaxException invalid) {
             return null;
         }
+    }
+
+    /** Returns whether the expression has one of those letters, or what looks like a range around one. */
+    private static boolean coversUnfoldable(String source) {
+        int previous = 0;
+        int beforePrevious = 0;
+        for (Matcher next = CHARACTER.matcher(source); next.find(); ) {
+            int point = next.group(1) != null
+                    ? Integer.parseInt(next.group(1), 16)
+                    : next.group(2).codePointAt(0);
+            if (point >= FIRST_UNFOLDABLE
+                    && (previous == '-' ? Math.min(beforePrevious, point) : point) <= LAST_UNFOLDABLE) {
+                return true;
+            }
+            beforePrevious = previous;
+            previous = point;
+        }
+        return false;
     }
 
     boolean hasSource(String other) {
