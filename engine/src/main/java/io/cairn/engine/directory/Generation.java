@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.keyspace.state.TypeUsage;
+import io.cairn.engine.keyspace.state.ValkeyIds;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
@@ -184,8 +185,10 @@ public final class Generation implements Closeable {
         if (!(keyspace.wal() instanceof Wal wal)) {
             return new Generation(name, keyspace, null, image, null);
         }
-        keyspace.divergence(new Divergence(data.generation(name).resolve(Divergence.FILE)));
         keyspace.types(new TypeUsage(data.recordType(keyspace.state().newestType()), wal.end(), data::recordType));
+        Path directory = data.generation(name);
+        keyspace.divergence(new Divergence(
+                directory.resolve(Divergence.FILE), new ValkeyIds(directory.resolveSibling(ValkeyIds.FILE))));
         RollbackPoints points =
                 keyspace.store() instanceof DiskStore ? new RollbackPoints(data.rollbackPoints(name)) : null;
         if (points != null) {

@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.engine.keyspace.state.Divergence;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
@@ -14,6 +15,8 @@ import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -332,7 +335,9 @@ public final class CommandApplier {
             try {
                 requireDatabase(command.db());
                 if (!SlotControlRecord.isOne(command.args())) {
+                    batch.mode().valkeyDifference(null);
                     executor.execute(batch, command.db(), command.args());
+                    compareWithValkey(command.args(), end);
                 } else if (SlotControlRecord.isOfLost(command.args())) {
                     batch.whole().lose(SlotControlRecord.slots(command.args()));
                 } else {
@@ -369,6 +374,25 @@ public final class CommandApplier {
                 .filter(Objects::nonNull)
                 .toList());
         return to;
+    }
+
+    /** Records a divergence if the command that has just run came from Valkey, and may have had another effect there. */
+    private void compareWithValkey(byte[][] args, long end) {
+        String difference = batch.mode().valkeyDifference();
+        if (difference == null) {
+            return;
+        }
+        Keyspace keyspace = batch.context().keyspace();
+        WalIdentity history = keyspace.wal() instanceof Wal wal
+                ? wal.identity()
+                : keyspace.state().identity();
+        if (divergence().valkeyIds().wrote(history, end)) {
+            divergence()
+                    .skip(
+                            applied,
+                            UnitFailedException.printable(args[0]),
+                            "the effect may differ on the Valkey primary: " + difference);
+        }
     }
 
     private Divergence divergence() {

@@ -44,6 +44,7 @@ final class Handshake {
         PING,
         AUTH,
         REPLCONF,
+        VERSION,
         QUORUM,
         INFO
     }
@@ -59,6 +60,7 @@ final class Handshake {
     private final List<String> ids;
     private final Queue<Step> awaited = new ArrayDeque<>();
     private boolean introduced;
+    private boolean acceptsVersion;
     private @Nullable WalIdentity reportedIds;
     private @Nullable PrimaryHistory primary;
     private @Nullable Greeting reply;
@@ -151,6 +153,7 @@ final class Handshake {
                     reportedIds = PrimaryHistory.ids(line);
                 }
             }
+            case VERSION -> acceptsVersion = !error;
             case QUORUM -> reply = greetingOf(line);
             case INFO -> { // an error means that this user may not run INFO
                 PrimaryHistory reported = PrimaryHistory.of(line);
@@ -179,6 +182,11 @@ final class Handshake {
         return settings.backupFollower() && reportedIds == null;
     }
 
+    /** Whether the primary is Valkey 8 or later. Redis rejects the version, and Cairn reports its former ids. */
+    boolean isWithValkey() {
+        return acceptsVersion && reportedIds == null;
+    }
+
     boolean isDone() {
         return introduced && awaited.isEmpty();
     }
@@ -199,7 +207,8 @@ final class Handshake {
         replconf(messages, "capa", "eof", "capa", "psync2");
         // Valkey 9 sends hash field expiration only to replicas that announce a version that can load it. Redis rejects
         // this option along with all others in the same command, so it is sent separately.
-        replconf(messages, "version", VALKEY_VERSION);
+        awaited.add(Step.VERSION);
+        messages.add(command("REPLCONF", "version", VALKEY_VERSION));
         String nodeId = settings.clusterNodeId();
         if (nodeId != null) {
             // A replica without a node id is never asked to take over.

@@ -63,6 +63,7 @@ public final class ReplicaLink {
     private long connectAtMillis;
     private final Backoff backoff;
     private @Nullable Handshake handshake;
+    private boolean followsValkey; // as of the last handshake
     private @Nullable WalIdentity primaryIds; // as reported in the last handshake
     private final LinkInput input = new LinkInput();
     private final Acknowledgements acknowledgements;
@@ -527,6 +528,7 @@ public final class ReplicaLink {
                     return;
                 }
                 primaryIds = currentHandshake.primaryIds();
+                followsValkey = currentHandshake.isWithValkey();
                 acknowledgements.connected(currentHandshake);
                 long commonOffset =
                         !resync.mayRewind() || !engine.wal().isEnabled() ? -1 : currentHandshake.divergenceOffset();
@@ -628,6 +630,9 @@ public final class ReplicaLink {
     }
 
     private void goOnline(String reason) throws IOException {
+        if (followsValkey) {
+            engine.keyspace().divergence().valkeyIds().add(engine.identity().id());
+        }
         backoff.reset();
         rejection = null;
         resync.online();

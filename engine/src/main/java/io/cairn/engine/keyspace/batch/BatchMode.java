@@ -19,6 +19,7 @@ public final class BatchMode {
     private boolean quiet;
     private boolean quietWrites;
     private boolean lacksReplicas;
+    private @Nullable String valkeyDifference;
 
     BatchMode(EngineContext context) {
         this.context = context;
@@ -91,6 +92,16 @@ public final class BatchMode {
      */
     public void streaming(boolean applying) {
         stream = applying;
+    }
+
+    /** Returns how the effect of the replayed command may differ from its effect on Valkey, or null if it does not. */
+    public @Nullable String valkeyDifference() {
+        return valkeyDifference;
+    }
+
+    /** Sets {@link #valkeyDifference()}. The applier resets it before each command. */
+    public void valkeyDifference(@Nullable String difference) {
+        valkeyDifference = difference;
     }
 
     /** Returns whether the batch is in streaming mode. */

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records that a replica's data differs from its primary's, because it skipped commands that succeeded on the primary
- * but failed here.
+ * but failed here. A command from Valkey that may have had another effect there is recorded likewise, but not skipped.
  *
  * <p>The first such command is recorded durably in a file next to the rows, before anything after it is applied. From
  * then on every failing command is skipped regardless of the configuration, so a restart replays the WAL to the same
@@ -37,12 +37,19 @@ public final class Divergence {
     private static final int MAX_LOGGED = 100;
 
     private final @Nullable Path file;
+    private final ValkeyIds valkeyIds;
     private final LongAdder errors = new LongAdder();
     private volatile @Nullable First first;
 
     /** Loads the record from the file if it exists. With a null file, nothing is persisted. */
     public Divergence(@Nullable Path file) throws IOException {
+        this(file, new ValkeyIds());
+    }
+
+    /** Like {@link #Divergence(Path)}, for a keyspace that may follow Valkey. */
+    public Divergence(@Nullable Path file, ValkeyIds valkeyIds) throws IOException {
         this.file = file;
+        this.valkeyIds = valkeyIds;
         if (file != null && Files.exists(file)) {
             first = parse(Files.readString(file, StandardCharsets.UTF_8), file);
         }
@@ -50,6 +57,7 @@ public final class Divergence {
 
     private Divergence() {
         this.file = null;
+        this.valkeyIds = new ValkeyIds();
     }
 
     /** Returns an instance for a keyspace whose rows are not persistent. */
@@ -65,6 +73,11 @@ public final class Divergence {
                             + " run a full resync of this node");
         }
         return new First(Long.parseLong(words[0]), words[1], words[2]);
+    }
+
+    /** Returns the streams that came from Valkey. */
+    public ValkeyIds valkeyIds() {
+        return valkeyIds;
     }
 
     /** Returns the first skipped command, or null if no divergence is known. */

@@ -101,6 +101,7 @@ final class ArrayWrites {
             long length = update.document.count(match.value());
             long first = start >= length ? length : clamp(start, length);
             long end = Math.max(first, Math.min(length, clamp(stop, length) + 1));
+            json.valkey.trimmed(length, start, stop, first, end);
             if (first == end) {
                 update.edit().replace(match.path(), JsonValue.of("[]"));
             } else {

@@ -20,6 +20,7 @@ import java.util.Objects;
 final class Assignments {
     private static final long[] ROOT = {};
     private static final JsonValue EMPTY_OBJECT = JsonValue.of("{}");
+    private static final String NULLS = "it may drop the nulls of a patch that creates a value";
 
     private enum Mode {
         SET,
@@ -102,17 +103,25 @@ final class Assignments {
                 throw notAtRoot();
             }
             update = Update.replacing(json, assignment.keyIndex(), head);
+            json.valkey.differIf(NULLS, () -> mode == Mode.MERGE && hasNull(assignment.value()));
             update.edit().replace(ROOT, assignment.value().value());
         } else {
             update = Objects.requireNonNull(Update.open(json, assignment.keyIndex()));
             change(json, update, assignment, mode);
         }
-        return update.finish(event);
+        boolean isChanged = update.finish(event);
+        json.valkey.differIf("the command has succeeded there, but has no effect here", () -> !isChanged);
+        return isChanged;
     }
 
     private static void change(JsonCall json, Update update, Assignment assignment, Mode mode) {
         Parsed value = assignment.value();
         List<Match> matches = update.matches(assignment.path());
+        json.valkey.differIf(
+                "it adds a member to every parent that lacks it",
+                () -> mayAddSeveral(assignment.path())
+                        && update.matches(assignment.path().parent()).size() > matches.size());
+        json.valkey.differIf(NULLS, () -> mode == Mode.MERGE && matches.isEmpty() && hasNull(value));
         if (matches.isEmpty() && mode != Mode.IF_PRESENT) {
             JsonValue name = nameToAdd(assignment.path());
             for (Match parent : update.matches(assignment.path().parent())) {
@@ -131,6 +140,16 @@ final class Assignments {
                 update.edit().replace(match.path(), value.value());
             }
         }
+    }
+
+    private static boolean mayAddSeveral(JsonPath path) {
+        return !path.isStatic()
+                && path.last() instanceof JsonPath.Names
+                && path.steps().stream().noneMatch(JsonPath.Descent.class::isInstance);
+    }
+
+    private static boolean hasNull(Parsed patch) {
+        return ValkeyEffects.contains(patch.value(), ":null");
     }
 
     /** Returns the name of the member that a path without matches adds, or throws if it cannot add one. */

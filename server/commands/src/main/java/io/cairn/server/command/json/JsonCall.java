@@ -24,10 +24,12 @@ final class JsonCall {
 
     final Call call;
     final Work work;
+    final ValkeyEffects valkey;
 
     JsonCall(Call call) {
         this.call = call;
         this.work = new Work(call);
+        this.valkey = new ValkeyEffects(call);
     }
 
     static CommandException noKey() {
@@ -53,7 +55,9 @@ final class JsonCall {
         }
         byte[] text = call.arg(index);
         work.reserve((long) PATH_HEAP_FACTOR * Math.min(text.length, PathParser.MAX_BYTES));
-        return PathParser.parse(text, !work.isReplayed());
+        JsonPath path = PathParser.parse(text, !work.isReplayed());
+        valkey.parsed(text, path);
+        return path;
     }
 
     /** Parses the JSON text at an index. */

@@ -39,6 +39,7 @@ final class Removals {
         }
         matches.forEach(match -> update.edit().remove(match.path()));
         if (!matches.isEmpty() && update.document.length() == EMPTY_ARRAY.length()) {
+            json.valkey.differIf("it keeps a key whose root is left empty", () -> true);
             update.delete("json.del");
         } else {
             update.finish("json.del");
@@ -53,6 +54,7 @@ final class Removals {
         int cleared = 0;
         for (Match match : Match.outermost(update.matches(json.path(2)))) {
             JsonValue value = match.value();
+            json.valkey.cleared(value);
             if (value.isContainer() ? update.document.count(value) > 0 : value.isNumber() && value.asDouble() != 0) {
                 JsonValue empty = value.isNumber() ? ZERO : value.kind() == Kind.ARRAY ? EMPTY_ARRAY : EMPTY_OBJECT;
                 update.edit().replace(match.path(), empty);

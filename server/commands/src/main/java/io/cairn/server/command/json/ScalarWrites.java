@@ -17,6 +17,7 @@ final class ScalarWrites {
     private static final JsonValue TRUE = JsonValue.of("true");
     private static final JsonValue FALSE = JsonValue.of("false");
     private static final JsonValue NULL = JsonValue.of("null");
+    private static final String NULL_CHARACTER = "\\u0000";
 
     private ScalarWrites() {}
 
@@ -29,6 +30,7 @@ final class ScalarWrites {
             if (!operand.isNumber()) {
                 throw new CommandException("bad input number");
             }
+            json.valkey.calculated(operation, match.value(), operand);
             JsonValue result = operation.apply(match.value(), operand);
             update.edit().replace(match.path(), result);
             return result;
@@ -72,6 +74,10 @@ final class ScalarWrites {
             if (suffix.kind() != Kind.STRING) {
                 throw new CommandException("WRONGTYPE wrong type of path value - expected string");
             }
+            json.valkey.differIf(
+                    "it truncates a string at a null character",
+                    () -> ValkeyEffects.contains(suffix, NULL_CHARACTER)
+                            || ValkeyEffects.contains(match.value(), NULL_CHARACTER));
             json.work.spend(suffix.length() / Work.BYTES_PER_STEP);
             long length = update.document.count(match.value()) + update.document.count(suffix);
             update.edit().append(match.path(), suffix);

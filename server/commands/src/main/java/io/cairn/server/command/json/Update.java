@@ -72,6 +72,7 @@ final class Update {
     List<Match> matches(JsonPath path) {
         Selection selection = new Selection(document, json.work);
         List<Match> matches = selection.matches(path, Integer.MAX_VALUE);
+        json.valkey.selected(selection);
         return matches;
     }
 
@@ -81,6 +82,7 @@ final class Update {
      */
     <R> List<@Nullable R> each(JsonPath path, Predicate<JsonValue> isSuitable, Function<Match, R> change) {
         List<Match> matches = matches(path);
+        json.valkey.changesEach(matches, isSuitable);
         List<@Nullable R> results = new ArrayList<>(matches.size());
         for (Match match : matches) {
             if (!isSuitable.test(match.value())) {
