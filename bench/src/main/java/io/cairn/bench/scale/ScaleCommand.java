@@ -31,6 +31,7 @@ public final class ScaleCommand implements Callable<Integer> {
         GROWN,
         HOT,
         JSON,
+        DOCUMENTS,
         OVERWRITES,
         PRESSURE,
         LARGEST,
@@ -49,6 +50,7 @@ public final class ScaleCommand implements Callable<Integer> {
                 "grown: the same on a node that started empty, and after its restart.",
                 "hot: a large hot set against a small one, in 1024 MiB.",
                 "json: the compression ratio.",
+                "documents: JSON.SET and JSON.GET of the root and of one path, in documents of 1 KB.",
                 "overwrites: rate, bytes written and space under sustained overwrites of 1 KB, in 768 MiB.",
                 "pressure: a full resync of the first of --keys beside large requests; Cairn only.",
                 "largest: overwrites, kill -9, GET, full resync and backup; Cairn only.",
@@ -101,6 +103,13 @@ public final class ScaleCommand implements Callable<Integer> {
 
     @Option(names = "--json-keys", defaultValue = "900000", description = "The JSON values. Default: ${DEFAULT-VALUE}")
     private long jsonKeys;
+
+    @Option(
+            names = "--documents",
+            split = ",",
+            defaultValue = "20000,2600000",
+            description = "The sizes of the part documents, which runs in 256 MiB. Default: ${DEFAULT-VALUE}")
+    private List<Long> documents = List.of();
 
     @Option(
             names = "--overwritten-keys",
@@ -173,6 +182,11 @@ public final class ScaleCommand implements Callable<Integer> {
             }
             case HOT -> new HotSets(testbed, disk, clients, hotAmong, hotSmall, hotLarge).run(phases);
             case JSON -> new DiskSpace(testbed, disk, clients).compression(jsonKeys);
+            case DOCUMENTS -> {
+                for (long count : documents) {
+                    new Documents(testbed, disk, clients, new Names("docs:", count)).run();
+                }
+            }
             case OVERWRITES ->
                 new Overwrites(testbed, disk, clients, Dataset.Group.strings(overwrittenKeys, Value.LONG))
                         .run(overwritePeriods);
