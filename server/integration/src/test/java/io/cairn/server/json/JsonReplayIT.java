@@ -1,0 +1,152 @@
+package io.cairn.server.json;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** JSON commands from the stream of a Redis or Valkey primary, and from an AOF. */
+class JsonReplayIT {
+    private static final String ID = "a".repeat(40);
+    private static final String RESET =
+            "JSON.SET k $ {`a`:[1,2,3],`s`:`x`,`b`:true,`n`:9223372036854775806,`o`:[{`p`:1},{}],`m`:[[]]}";
+
+    private static final List<String> ALIKE = List.of(
+            "JSON.NUMINCRBY k n 1",
+            "JSON.NUMMULTBY k $.a[*] 2.5",
+            "JSON.CLEAR k $.a",
+            "JSON.DEL k $.a[0:2]",
+            "JSON.ARRTRIM k a 0 1",
+            "JSON.SET k $.o[?(@.p==1)].p 2",
+            "JSON.SET k $..p 2",
+            "JSON.STRAPPEND k s `y`");
+
+    private static final List<String> DIFFERENT = List.of(
+            "JSON.CLEAR k $.s",
+            "JSON.CLEAR k $.b",
+            "JSON.DEL k $.*",
+            "JSON.NUMINCRBY k n 2",
+            "JSON.NUMMULTBY k $.a[2] 4503599627370497",
+            "JSON.ARRTRIM k a 0 -1",
+            "JSON.SET k $.o[*].p 2",
+            "JSON.SET k $.x.y 2",
+            "JSON.DEL k $.o[0][?(@.p==1)]",
+            "JSON.ARRAPPEND k $..* 1",
+            "JSON.DEL k $a");
+
+    @TempDir
+    private Path path;
+
+    private static RunningServer replicaOf(ScriptedPrimary primary) throws IOException {
+        return RunningServer.start(
+                "--replicaof",
+                "127.0.0.1",
+                Integer.toString(primary.port()),
+                "--repl-timeout",
+                "600",
+                "--appendfsync",
+                "always");
+    }
+
+    /** Waits until the replica has applied all commands, and returns the name of the first that diverged. */
+    private static String awaitApplied(ScriptedPrimary primary, RespClient client) throws IOException {
+        String marker = Long.toString(primary.offset());
+        primary.send("SET marker " + marker);
+        Await.await(
+                "the stream",
+                () -> client.call("GET", "marker") instanceof byte[]
+                        && client.text("GET", "marker").equals(marker));
+        return Await.field(client.text("INFO", "replication"), "diverged_command");
+    }
+
+    @Test
+    void followsRedisBeyondTheLimitsForClients() throws IOException {
+        try (ScriptedPrimary primary = new ScriptedPrimary();
+                RunningServer replica = replicaOf(primary);
+                RespClient client = new RespClient(replica.port())) {
+            primary.accept(false, ID);
+            primary.send("JSON.ARRAPPEND saved $ 2");
+            for (String command : DIFFERENT) {
+                primary.send(RESET);
+                primary.send(command);
+            }
+            primary.send("JSON.SET deep $ " + "[".repeat(3000) + "]".repeat(3000));
+            primary.send("JSON.ARRAPPEND deep $" + "[0]".repeat(299) + " `" + "x".repeat(20_000) + "`");
+            primary.send("JSON.SET slow $ [[[[[[[[[[[[1]]]]]]]]]]]]");
+            primary.send("JSON.DEL slow $" + "[0,0,0,0]".repeat(12) + ".x");
+            assertEquals("", awaitApplied(primary, client));
+            assertEquals("[1,2]", client.text("JSON.GET", "saved"));
+            assertEquals(26_003, client.text("JSON.GET", "deep").length());
+        }
+    }
+
+    @Test
+    void reportsTheCommandsThatValkeyExecutesDifferently() throws IOException {
+        try (ScriptedPrimary primary = new ScriptedPrimary();
+                RunningServer replica = replicaOf(primary);
+                RespClient client = new RespClient(replica.port())) {
+            primary.accept(true, ID);
+            for (String command : ALIKE) {
+                primary.send(RESET);
+                primary.send(command);
+            }
+            primary.send("JSON.SET flag . true");
+            primary.send("JSON.TOGGLE flag");
+            assertEquals("", awaitApplied(primary, client));
+            assertEquals("false", client.text("JSON.GET", "flag"));
+            int reported = 0;
+            for (String command : DIFFERENT) {
+                primary.send(RESET);
+                primary.send(command);
+                assertEquals("json.clear", awaitApplied(primary, client).toLowerCase(Locale.ROOT));
+                assertEquals(
+                        ++reported, replica.context().keyspace().divergence().errors(), command);
+            }
+
+            // Recovery must find the difference too, if the process ends before the command is applied.
+            Path crashed = path.resolve("crashed");
+            LiveDirectory.copy(replica.directory(), crashed);
+            try (Stream<Path> files = Files.walk(crashed)) {
+                for (Path file : files.toList()) {
+                    if (file.getFileName().toString().matches("diverged|buffer-\\d+")) { // the record and the journal
+                        Files.delete(file);
+                    }
+                }
+            }
+            try (RunningServer recovered = RunningServer.start("--dir", crashed.toString())) {
+                assertTrue(recovered
+                        .context()
+                        .keyspace()
+                        .divergence()
+                        .first()
+                        .reason()
+                        .contains("clears strings"));
+            }
+        }
+    }
+
+    @Test
+    void loadsAnAppendOnlyFile() throws IOException {
+        Files.writeString(
+                path.resolve("appendonly.aof"),
+                RawClient.request("SELECT", "0")
+                        + RawClient.request("JSON.SET", "k", ".", "{\"a\":[1]}")
+                        + RawClient.request("JSON.ARRAPPEND", "k", "$.a", "2.50"));
+        try (RunningServer server = RunningServer.start("--dir", path.toString());
+                RespClient client = new RespClient(server.port())) {
+            assertEquals("{\"a\":[1,2.5]}", client.text("JSON.GET", "k"));
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package io.cairn.server.json;
+
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.server.RawClient;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Plays a Redis or Valkey primary with the JSON module for one replica, because no such peer is packaged. */
+final class ScriptedPrimary implements AutoCloseable {
+    /** An RDB file without a checksum, in which the key {@code saved} is the document [1] in encoding 3. */
+    private static final String RDB =
+            "REDIS0011\u00fe\0\7\5saved\u0081E\u00e2R8\u00df\u0091,\3" + "\5\3[1]\0\u00ff" + "\0".repeat(8);
+
+    private final ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    private Socket socket = new Socket();
+    private long offset;
+
+    ScriptedPrimary() throws IOException {
+        listener.setSoTimeout(Await.PATIENCE_MILLIS);
+    }
+
+    int port() {
+        return listener.getLocalPort();
+    }
+
+    /** Returns the replication offset after the commands that have been sent. */
+    long offset() {
+        return offset;
+    }
+
+    /** Answers the handshake of a replica, and sends it the snapshot. Only Valkey accepts REPLCONF version. */
+    void accept(boolean isValkey, String id) throws IOException {
+        socket.close();
+        socket = listener.accept();
+        socket.setSoTimeout(Await.PATIENCE_MILLIS);
+        BufferedReader input =
+                new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.ISO_8859_1));
+        for (List<String> words = read(input); !words.get(0).equals("PSYNC"); words = read(input)) {
+            boolean isRefused = words.get(0).equals("INFO") || (words.contains("version") && !isValkey);
+            write(isRefused ? "-ERR unsupported\r\n" : "+OK\r\n");
+        }
+        write("+FULLRESYNC " + id + " 0\r\n$" + RDB.length() + "\r\n" + RDB);
+        offset = 0;
+        send("SELECT 0");
+    }
+
+    private static List<String> read(BufferedReader input) throws IOException {
+        List<String> words = new ArrayList<>();
+        for (int left = Integer.parseInt(input.readLine().substring(1)); left > 0; left--) {
+            input.readLine();
+            words.add(input.readLine());
+        }
+        return words;
+    }
+
+    /** Sends a command whose words are separated by spaces. A backtick stands for a double quote. */
+    void send(String command) throws IOException {
+        String request = RawClient.request(command.replace('`', '"').split(" "));
+        write(request);
+        offset += request.length();
+    }
+
+    private void write(String bytes) throws IOException {
+        socket.getOutputStream().write(bytes.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (listener) {
+            socket.close();
+        }
+    }
+}
