@@ -76,7 +76,9 @@ final class InfoFieldsIT {
         Map<String, String> fields = new LinkedHashMap<>();
         client.call("INFO", "everything").lines().forEach(line -> {
             String[] field = line.split(":", 2);
-            if (field.length == 2) {
+            if (field[0].equals("module")) { // Redis repeats this field for each module
+                fields.put(field[0], field[1]);
+            } else if (field.length == 2) {
                 assertNull(fields.put(field[0], field[1]), () -> "duplicate field: " + line);
             }
         });
