@@ -101,6 +101,14 @@ public final class BatchRows implements RowBatch {
         add(family.requireNotMeta(), RowHash.of(key), 0, key, RowChanges.DELETED);
     }
 
+    @Override
+    public void change(Family family, int hash, byte[] key, byte[] row, boolean isNew) {
+        add(family.requireNotMeta(), hash, 0, key, row);
+        if (isNew) {
+            of(family).lastIsNew();
+        }
+    }
+
     private void add(Family family, int hash, int namespace, byte[] key, byte[] row) {
         bytes += CHANGE_BYTES + (long) key.length + row.length;
         // SYSTEM rows are small and are added after the WAL append, when the commit must no longer fail.

@@ -47,6 +47,20 @@ public interface RowBatch {
     /** Deletes a row in any family except META. */
     void delete(Family family, byte[] key);
 
+    /**
+     * Sets a row in any family except META, or deletes it with {@link RowChanges#DELETED}, for a caller that has the
+     * {@link RowHash} of the key. {@code isNew} is as in {@link #putNew}.
+     */
+    default void change(Family family, int hash, byte[] key, byte[] row, boolean isNew) {
+        if (row == RowChanges.DELETED) {
+            delete(family, key);
+        } else if (isNew) {
+            putNew(family, key, row);
+        } else {
+            put(family, key, row);
+        }
+    }
+
     /** Hints that a version is new: this batch and later ones write all ROWS rows that it will ever have. */
     default void begins(long version) {}
 

@@ -22,6 +22,7 @@ public final class RowFetch {
     private final int[] hashes = new int[MAX_KEYS];
     private int count;
     private byte[] last = NO_KEY;
+    private boolean anyLocks;
     private int seen; // keeps the JIT from eliminating the reads
 
     /** Creates a prefetcher for the current keyspace. */
@@ -36,6 +37,7 @@ public final class RowFetch {
         this.db = db;
         count = 0;
         last = NO_KEY;
+        anyLocks = false;
     }
 
     /** Sets the database of the keys that follow. */
@@ -47,8 +49,13 @@ public final class RowFetch {
         }
     }
 
-    /** Adds a key. An immediate repeat is skipped, since it is already cached. */
-    public void add(byte[] key) {
+    /**
+     * Adds a key. An immediate repeat is skipped, since it is already cached.
+     *
+     * @param locks whether its command takes the stripe; the reads after such a command usually do so too
+     */
+    public void add(byte[] key, boolean locks) {
+        anyLocks |= locks;
         if (Arrays.equals(key, last)) {
             return;
         }
@@ -63,7 +70,7 @@ public final class RowFetch {
     /** Prefetches the stripes and rows of the keys added so far. */
     public void run() {
         if (count > 1) {
-            for (int i = 0; i < count; i++) {
+            for (int i = 0; anyLocks && i < count; i++) {
                 seen += context.stripes.owner(Stripes.of(hashes[i]));
             }
             seen += keyspace.store().touchMetas(namespace, hashes, count);

@@ -245,13 +245,8 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
 
     void drainTo(RowBatch batch) {
         for (int i = 0; i < changes.size(); i++) {
-            boolean gone = changes.row(i) == RowChanges.DELETED;
-            if (changes.isNew(i) && !gone) {
-                batch.putNew(family, changes.key(i), changes.row(i));
-            } else if (!gone) {
-                batch.put(family, changes.key(i), changes.row(i));
-            } else if (!changes.isNew(i)) {
-                batch.delete(family, changes.key(i));
+            if (!changes.isNew(i) || changes.row(i) != RowChanges.DELETED) {
+                batch.change(family, changes.hash(i), changes.key(i), changes.row(i), changes.isNew(i));
             }
         }
     }

@@ -151,7 +151,11 @@ final class RowRing {
     private void purge(RowIndex.Table table) {
         int seen = 0;
         int purged = 0;
+        long[] positions = new long[PURGE_SAMPLE];
         for (int slot = 0; slot < RowIndex.SLOTS && (seen < PURGE_SAMPLE || purged >= seen / PURGE_SHARE); slot++) {
+            if (slot % PURGE_SAMPLE == 0) {
+                touchRecords(table, slot, positions);
+            }
             long position = table.position(slot);
             if (position != 0) {
                 seen++;
@@ -161,6 +165,16 @@ final class RowRing {
                 }
             }
         }
+    }
+
+    /** Prefetches the records of as many slots as {@code positions} has room for, so that the cache misses overlap. */
+    private void touchRecords(RowIndex.Table table, int from, long[] positions) {
+        int found = 0;
+        for (int slot = from; slot < from + positions.length; slot++) {
+            positions[found] = table.position(slot);
+            found += positions[found] == 0 ? 0 : 1;
+        }
+        unused += log.touch(positions, found);
     }
 
     /** Chooses the slot for a new row. In a full bucket it prefers a row of a dropped namespace or version. */

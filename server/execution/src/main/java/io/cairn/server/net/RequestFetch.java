@@ -72,7 +72,7 @@ final class RequestFetch {
             CommandTable.Entry entry = request.entry();
             int key = entry == null ? 0 : entry.onlyKey();
             if (entry != null && key > 0 && key < request.args().length) {
-                keys.add(request.args()[key]);
+                keys.add(request.args()[key], entry.locks());
                 anyElements |= entry.elements() != null;
             }
         }
