@@ -1,6 +1,7 @@
 package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.StorageException;
@@ -24,7 +25,12 @@ public final class BatchNeeds {
     private static final int ROW_COPIES = 2;
 
     /** A key that must be locked before the command is retried. */
-    public record Key(DbKey key) implements Need {}
+    public record Key(DbKey key, LockMode mode) implements Need {
+        /** A key that must be locked exclusively. */
+        public Key(DbKey key) {
+            this(key, LockMode.EXCLUSIVE);
+        }
+    }
 
     /** A larger heap reservation than the command was granted, for large values and changes. */
     public record Heap(long bytes) implements Need {}
@@ -179,7 +185,7 @@ public final class BatchNeeds {
     }
 
     /**
-     * Locks the stripe of a key.
+     * Locks the stripe of a key exclusively.
      *
      * @throws WouldBlockException if another batch holds it, or if the command's time is too early for the key; the
      *     command must be aborted

@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.event.Event;
+import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.ReadOptions;
@@ -21,15 +22,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariants:
  *
  * <ul>
- *   <li>A key is changed only while its lock stripe is held ({@link #tryLock}) or in exclusive mode. Stripes are held
+ *   <li>A key is changed only while its stripe is held exclusively ({@link #tryLock}) or in exclusive mode. Stripes are held
  *       until the commit, so the row that {@link #write} returns matches the store, and counts are exact.
  *   <li>A command handler specifies only the new state of keys ({@link #set}) and rows. Counts, the expiry index and
  *       the garbage marks of dropped versions are derived at commit from each key's old and new state.
  *   <li>A batch with changes takes effect at its commit, so it also holds the stripes of the keys that it has read
  *       since its first change ({@link CommittableBatch#tryLockForRead}).
  *   <li>Other reads take no locks but wait while the key is being published, so a committed batch is seen atomically.
- *       {@link #read} takes the stripe if one row cannot give the answer: for a collection stored in rows, and for an
- *       expired key or field, which the holder of the stripe may have renewed in time.
+ *       {@link #read} takes the stripe if one row cannot give the answer. It shares it for a collection stored in rows.
+ *   <li>A key or field is found expired only under the exclusive stripe. Its owner may have renewed it in time, and a
+ *       reader may have found it alive in a batch that has not yet taken effect.
  *   <li>The keyspace lock is not released during a read. If the stripe is not free, the command is retried.
  * </ul>
  *
@@ -64,7 +66,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     CommandBatch(EngineContext context, int owner, boolean mayWaitForDisk, @Nullable DryRunReads dryRun) {
         this.context = context;
         this.owner = owner;
-        this.held = new HeldStripes(context, owner);
+        this.held = new HeldStripes(context, owner, !mayWaitForDisk);
         this.access = new KeyspaceAccess(context, owner, mayWaitForDisk, held, dryRun);
         this.log = new BatchEffects(new WalBuffer(!mayWaitForDisk));
         this.mode = new BatchMode(context);
@@ -171,9 +173,9 @@ public abstract sealed class CommandBatch permits CommittableBatch {
 
     // ---- stripes
 
-    /** Takes the key's stripe until the commit; false if another batch has it. */
+    /** Takes the key's stripe exclusively until the commit; false if another batch holds it. */
     public boolean tryLock(int db, byte[] key) {
-        return needsNoStripes() || held.tryTake(KeyHash.of(namespace(db, key), key));
+        return needsNoStripes() || held.tryTake(KeyHash.of(namespace(db, key), key), LockMode.EXCLUSIVE);
     }
 
     boolean holdsAllKeys() {
@@ -254,13 +256,17 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         int namespace = namespace(db, key);
         int hash = KeyHash.of(namespace, key);
         byte[] row = lookup(namespace, key, hash, withValue);
-        boolean locks = row != null && needsStripe(hash, row);
-        if (locks) {
-            if (!held.tryTake(hash)) {
-                throw new WouldBlockException(new BatchNeeds.Key(new DbKey(db, key)));
+        boolean locks = false;
+        for (LockMode needed = missingLock(hash, row); needed != null; needed = missingLock(hash, row)) {
+            boolean isUpgrade = held.shares(hash);
+            if (!held.tryTake(hash, needed)) {
+                throw new WouldBlockException(new BatchNeeds.Key(new DbKey(db, key), needed));
             }
-            mode.renewClock();
-            row = lookup(namespace, key, hash, withValue);
+            locks = true;
+            if (!isUpgrade) {
+                mode.renewClock();
+                row = lookup(namespace, key, hash, withValue);
+            }
         }
         if (row == null || !mode.isHidden(row)) {
             accessed(hash, row, mode.isQuiet());
@@ -269,17 +275,25 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         return writing && !locks ? write(db, key) : null;
     }
 
-    /** Whether a row that may have been read without its stripe does not suffice to answer a read. */
-    private boolean needsStripe(int hash, byte[] row) {
-        if (MetaRow.inRows(row)) {
-            return !holds(hash);
+    /** Returns the lock that is still needed to answer a read from this row, or null if there is none. */
+    private @Nullable LockMode missingLock(int hash, byte @Nullable [] row) {
+        if (row == null) {
+            return null;
         }
         long firstMillis = MetaRow.firstExpiryMillis(row);
-        if (firstMillis == MetaRow.NO_EXPIRY || holds(hash)) {
-            return false;
+        if ((firstMillis == MetaRow.NO_EXPIRY && !MetaRow.inRows(row)) || holds(hash)) {
+            return null;
         }
-        mode.renewClock(); // The row may have been written after the command read the clock.
-        return firstMillis <= mode.expiryClockMillis();
+        boolean isShared = held.shares(hash);
+        if (firstMillis != MetaRow.NO_EXPIRY) {
+            if (!isShared) {
+                mode.renewClock(); // The row may have been written after the command read the clock.
+            }
+            if (firstMillis <= mode.expiryClockMillis()) {
+                return LockMode.EXCLUSIVE;
+            }
+        }
+        return MetaRow.inRows(row) && !isShared ? LockMode.SHARED : null;
     }
 
     /** Records an access for eviction on disk. The in-memory store does that itself. */
@@ -332,7 +346,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
 
     /** Whether this batch has modified the key. */
     public boolean isTouched(int db, byte[] key) {
-        return metas.isTouched(namespace(db, key), key);
+        return metas.size() > 0 && metas.isTouched(namespace(db, key), key);
     }
 
     /** Whether this batch has deleted the key. */
@@ -370,7 +384,10 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         MetaOverlay.Entry entry = metas.find(hash, namespace, key);
         if (entry == null) {
             if (!holds(hash)) {
-                throw new IllegalStateException("write to a key whose stripe is not held");
+                if (!held.shares(hash)) {
+                    throw new IllegalStateException("write to a key whose stripe is not held");
+                }
+                needs.require(db, key); // a read-only command may share code with one that stores its result
             }
             RowStore store = current().store();
             byte[] stored = access.meta(hash, namespace, key, false, false);

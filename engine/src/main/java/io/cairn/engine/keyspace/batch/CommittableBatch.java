@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
+import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.WouldBlockException;
@@ -248,20 +249,20 @@ public final class CommittableBatch extends CommandBatch {
     // ---- locks
 
     /**
-     * Takes the stripe of a key that a read-only command is about to read in a batch that {@link #hasEffects}. The value
-     * is then still current when those take effect.
+     * Takes the stripe of a key that a read-only command is about to read. In a batch that {@link #hasEffects}, the
+     * value is then still current when those take effect.
      *
      * @return false if the batch must commit first, because another batch holds the stripe, or because the command would
      *     see a change that may still fail
      */
-    public boolean tryLockForRead(int db, byte[] key) {
+    public boolean tryLockForRead(int db, byte[] key, LockMode lock) {
         int namespace = namespace(db, key);
         int hash = KeyHash.of(namespace, key);
-        return metas.find(hash, namespace, key) == null && (needsNoStripes() || held.tryTake(hash));
+        return metas.find(hash, namespace, key) == null && (needsNoStripes() || held.tryTake(hash, lock));
     }
 
     /**
-     * Locks the stripes of the keys, waiting as long as necessary. The batch must hold no stripes, as it does right
+     * Locks the stripes of the keys exclusively, waiting as long as necessary. The batch must hold no stripes, as it does right
      * after {@link #begin}.
      */
     public void lockAll(List<DbKey> keys) {
@@ -275,7 +276,12 @@ public final class CommittableBatch extends CommandBatch {
      * long-running batch that holds a stripe.
      */
     public @Nullable BlockingBatch tryLockAll(List<DbKey> keys) {
-        return access.isExclusive() ? null : held.tryTakeAll(hashes(keys), access.isOnEventLoop());
+        return tryLockAll(keys, LockMode.EXCLUSIVE);
+    }
+
+    /** Like {@link #tryLockAll(List)}, in the given mode. */
+    public @Nullable BlockingBatch tryLockAll(List<DbKey> keys, LockMode lock) {
+        return access.isExclusive() ? null : held.tryTakeAll(hashes(keys), lock);
     }
 
     /**

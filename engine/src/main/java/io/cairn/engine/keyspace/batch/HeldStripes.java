@@ -1,11 +1,11 @@
 package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.keyspace.lock.BlockingBatch;
+import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.engine.keyspace.lock.StripeQueue;
 import io.cairn.engine.keyspace.lock.Stripes;
 import io.cairn.wal.time.Stopwatch;
 import java.util.Arrays;
-import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,42 +18,53 @@ import org.jspecify.annotations.Nullable;
 final class HeldStripes {
     private static final long LOOP_TIMEOUT_NANOS = 100_000;
     private static final long POOL_TIMEOUT_NANOS = 5_000_000;
+
+    /** How long a reader leaves a reserved stripe free. A writer that has given up its thread needs time to return. */
+    private static final long RESERVATION_NANOS = 5_000_000;
+
     private static final int INITIAL = 64;
     private static final int KEPT = 1 << 16;
 
     private final EngineContext context;
     private final Stripes stripes;
     private final int owner;
-    private int[] held = new int[INITIAL];
+    private final boolean isOnLoop;
+    private final StripeSet shared = new StripeSet(); // taken as a reader, and perhaps upgraded since
+    private int[] held = new int[INITIAL]; // in either mode
     private int count;
     private boolean holdsAll;
 
-    HeldStripes(EngineContext context, int owner) {
+    HeldStripes(EngineContext context, int owner, boolean isOnLoop) {
+        this.isOnLoop = isOnLoop;
         this.context = context;
         this.stripes = context.stripes;
         this.owner = owner;
     }
 
-    /** Takes the stripe of a key's hash unless another batch has it; true if it is held now. */
-    boolean tryTake(int hash) {
-        return take(Stripes.of(hash));
+    /** Takes or upgrades the stripe of a key's hash without waiting; true if it is held in at least that mode now. */
+    boolean tryTake(int hash, LockMode mode) {
+        return take(Stripes.of(hash), mode);
     }
 
-    /** Locks the stripes of the hashes, waiting as long as necessary. */
+    /** Locks the stripes of the hashes exclusively, waiting as long as necessary. */
     void takeAll(int[] hashes) {
-        takeEach(hashes, stripe -> await(stripe, Long.MAX_VALUE));
+        takeEach(hashes, LockMode.EXCLUSIVE, false);
     }
 
     /**
-     * Locks the stripes of the hashes, waiting only briefly. Returns null on success, or else the long-running owner of
+     * Locks the stripes of the hashes, waiting only briefly. Returns null on success, or else the long-running holder of
      * a stripe, and holds none.
-     *
-     * @param onLoop whether the caller is an event loop
      */
     @Nullable
-    BlockingBatch tryTakeAll(int[] hashes, boolean onLoop) {
-        int missed = takeEach(hashes, onLoop ? this::awaitShortly : stripe -> await(stripe, POOL_TIMEOUT_NANOS));
-        return missed < 0 ? null : context.keyspaceLock.blockingBatch(stripes.owner(missed));
+    BlockingBatch tryTakeAll(int[] hashes, LockMode mode) {
+        int missed = takeEach(hashes, mode, true);
+        if (missed < 0) {
+            return null;
+        }
+        int other = stripes.owner(missed);
+        return other == 0
+                ? new BlockingBatch(0, () -> !stripes.isDraining(missed))
+                : context.keyspaceLock.blockingBatch(other);
     }
 
     /**
@@ -67,6 +78,7 @@ final class HeldStripes {
             long began = Stopwatch.nanos();
             context.sleepers.sleepUntil(
                     0,
+                    LockMode.EXCLUSIVE,
                     () -> stripes.ownerOfAll() == 0
                             ? 0
                             : Math.max(0, POOL_TIMEOUT_NANOS - (Stopwatch.nanos() - began)));
@@ -90,7 +102,7 @@ final class HeldStripes {
     }
 
     /** Returns -1 if all stripes were locked. Otherwise releases them all and returns the one that was unavailable. */
-    private int takeEach(int[] hashes, IntPredicate wait) {
+    private int takeEach(int[] hashes, LockMode mode, boolean isBrief) {
         if (count > 0) {
             throw new IllegalStateException("a batch that holds stripes must not wait for others");
         }
@@ -101,7 +113,7 @@ final class HeldStripes {
         // Lock in sorted order, so that two batches cannot deadlock.
         Arrays.sort(wanted);
         for (int stripe : wanted) {
-            if (!wait.test(stripe)) {
+            if (!take(stripe, mode) && !new Wait(stripe, mode, isBrief).run()) {
                 release();
                 return stripe;
             }
@@ -110,63 +122,83 @@ final class HeldStripes {
     }
 
     /**
-     * Waits on an event loop. It waits for another event loop until that has committed, but for a disk thread only as
-     * long as a batch without disk reads would take. Not waiting at all would send every later batch that needs the key
-     * to the disk threads too. It does not spin, because the owner may need this CPU, and a hypervisor deschedules a
+     * A wait for one stripe. It does not spin, because the holder may need this CPU, and a hypervisor deschedules a
      * spinning virtual CPU.
+     *
+     * <p>An event loop waits for another event loop until that has committed, but for a disk thread only as long as a
+     * batch without disk reads would take. Not waiting at all would send every later batch that needs the key to the
+     * disk threads too.
      */
-    private boolean awaitShortly(int stripe) {
-        if (take(stripe)) {
-            return true;
-        }
-        LoopAttempt attempt = new LoopAttempt(stripe);
-        context.sleepers.sleepUntil(stripe, attempt);
-        return attempt.taken;
-    }
-
-    /** An event loop's attempts to lock a stripe. */
-    private final class LoopAttempt implements StripeQueue.Attempt {
+    private final class Wait implements StripeQueue.Attempt {
         private final int stripe;
-        private long until;
-        private boolean taken;
+        private final LockMode mode;
+        private final boolean isBrief;
+        private long deadlineNanos;
+        private long reservationEndNanos;
+        private boolean isTaken;
 
-        LoopAttempt(int stripe) {
+        Wait(int stripe, LockMode mode, boolean isBrief) {
             this.stripe = stripe;
+            this.mode = mode;
+            this.isBrief = isBrief;
+        }
+
+        /** Returns whether the stripe was locked. */
+        boolean run() {
+            context.sleepers.sleepUntil(stripe, mode, this);
+            return isTaken;
         }
 
         @Override
         public long nanosLeft() {
-            taken = take(stripe);
-            if (taken) {
+            isTaken = take(stripe, mode);
+            if (isTaken) {
                 return 0;
             }
-            int other = stripes.owner(stripe);
-            if (other == 0 || !context.waitsForDisk(other)) {
-                return Long.MAX_VALUE; // the owner wakes this thread when it commits
+            if (mode == LockMode.EXCLUSIVE) {
+                stripes.reserve(stripe);
+            } else if (stripes.awaitsWriter(stripe)) {
+                return yieldToWriter();
+            }
+            reservationEndNanos = 0;
+            if (!isBrief || (isOnLoop && !isHolderSlow())) {
+                return Long.MAX_VALUE; // the holder wakes this thread when it commits
             }
             long now = Stopwatch.nanos();
-            if (until == 0) {
-                until = now + LOOP_TIMEOUT_NANOS;
+            if (deadlineNanos == 0) {
+                deadlineNanos = now + (isOnLoop ? LOOP_TIMEOUT_NANOS : POOL_TIMEOUT_NANOS);
             }
-            return Math.max(0, until - now);
+            return Math.max(0, deadlineNanos - now);
+        }
+
+        /** The writer that reserved the stripe may never return, so a reader waits for it only for a limited time. */
+        private long yieldToWriter() {
+            long now = Stopwatch.nanos();
+            if (reservationEndNanos == 0) {
+                reservationEndNanos = now + RESERVATION_NANOS;
+            } else if (now - reservationEndNanos >= 0) {
+                stripes.cancelReservation(stripe);
+            }
+            return Math.max(1, reservationEndNanos - now);
+        }
+
+        private boolean isHolderSlow() {
+            int other = stripes.owner(stripe);
+            return other == 0 ? stripes.hasSlowReader(stripe) : context.waitsForDisk(other);
         }
     }
 
-    /** Waits on a disk thread. It sleeps, so that many waiters take no CPU time from the owner. */
-    private boolean await(int stripe, long maxNanos) {
-        if (!take(stripe)) {
-            long began = Stopwatch.nanos();
-            context.sleepers.sleepUntil(
-                    stripe, () -> take(stripe) ? 0 : Math.max(0, maxNanos - (Stopwatch.nanos() - began)));
-        }
-        return stripes.owner(stripe) == owner;
-    }
-
+    /** Whether the hash's stripe is held exclusively. */
     boolean holds(int hash) {
         return stripes.owner(Stripes.of(hash)) == owner;
     }
 
-    /** Waits while the batch that holds the hash's stripe publishes its commit. */
+    /** Whether the hash's stripe was taken in shared mode. */
+    boolean shares(int hash) {
+        return shared.contains(Stripes.of(hash));
+    }
+
+    /** Waits while the batch that owns the hash's stripe publishes its commit. */
     @SuppressWarnings("ThreadPriorityCheck") // the owner only needs the CPU to finish its commit
     void awaitPublication(int hash) {
         int other = context.publishing;
@@ -190,20 +222,33 @@ final class HeldStripes {
         }
         count = 0;
         holdsAll = false;
+        shared.clear();
         if (held.length > KEPT) {
             held = new int[INITIAL];
         }
     }
 
-    private boolean take(int stripe) {
+    private boolean take(int stripe, LockMode mode) {
         context.steps().mayBeOvertaken();
-        if (stripes.tryTake(stripe, owner)) {
-            if (count == held.length) {
-                held = Arrays.copyOf(held, count * 2);
-            }
-            held[count++] = stripe;
+        if (stripes.owner(stripe) == owner) {
             return true;
         }
-        return stripes.owner(stripe) == owner;
+        if (shared.contains(stripe)) {
+            return mode == LockMode.SHARED || stripes.tryUpgrade(stripe, owner);
+        }
+        if (count == held.length) { // first, so that an OutOfMemoryError leaves no stripe locked
+            held = Arrays.copyOf(held, count * 2);
+        }
+        if (mode == LockMode.SHARED) {
+            shared.prepareAdd();
+            if (!stripes.tryShare(stripe, !isOnLoop)) {
+                return false;
+            }
+            shared.add(stripe);
+        } else if (!stripes.tryTake(stripe, owner)) {
+            return false;
+        }
+        held[count++] = stripe;
+        return true;
     }
 }

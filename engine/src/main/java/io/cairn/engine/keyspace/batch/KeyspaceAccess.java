@@ -91,11 +91,6 @@ final class KeyspaceAccess {
         return now;
     }
 
-    /** Whether the batch belongs to an event loop, which must not wait long for a lock. */
-    boolean isOnEventLoop() {
-        return !mayWaitForDisk;
-    }
-
     boolean mayWaitForDisk() {
         return mayWaitForDisk || exclusive;
     }

@@ -262,7 +262,7 @@ final class MetaOverlay {
         if (table.length > KEPT) {
             table = new Entry[INITIAL];
             ordered = new Entry[INITIAL / 2];
-        } else {
+        } else if (size > 0) {
             Arrays.fill(table, null);
             Arrays.fill(ordered, 0, size, null);
         }
@@ -305,7 +305,7 @@ final class MetaOverlay {
     }
 
     boolean isTouched(int namespace, byte[] key) {
-        Entry entry = size == 0 ? null : find(KeyHash.of(namespace, key), namespace, key);
+        Entry entry = find(KeyHash.of(namespace, key), namespace, key);
         return entry != null && entry.touched();
     }
 

@@ -1,7 +1,6 @@
 package io.cairn.engine.keyspace.lock;
 
 import io.cairn.engine.rows.Need;
-import io.cairn.wal.time.Stopwatch;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -10,17 +9,15 @@ import java.util.concurrent.locks.LockSupport;
  *
  * <p><i>Thread-safe.</i>
  *
- * @param owner the blocking batch's ID
- * @param entry the value of its keyspace lock counter, which identifies this run of the batch
- * @param notBeforeNanos the earliest time to retry
+ * @param owner the blocking batch's ID, or 0 if it is unknown, as for the readers of a stripe
+ * @param end the condition under which a retry is worthwhile
  */
-public record BlockingBatch(KeyspaceLock keyspaceLock, int owner, long entry, long notBeforeNanos)
-        implements Need.Until {
+public record BlockingBatch(int owner, Need.Until end) implements Need.Until {
     private static final long SLEEP_NANOS = 1_000_000;
 
     @Override
     public boolean isOver() {
-        return !keyspaceLock.isInProgress(owner, entry) && Stopwatch.nanos() - notBeforeNanos >= 0;
+        return end.isOver();
     }
 
     /** Sleeps until {@link #isOver}. The calling thread must not have an open batch. */

@@ -173,7 +173,13 @@ public final class KeyspaceLock {
      * ended.
      */
     public BlockingBatch blockingBatch(int owner) {
-        return new BlockingBatch(this, owner, counted(owner) - 1 | 1, Stopwatch.nanos());
+        return blockingBatch(owner, counted(owner), Stopwatch.nanos());
+    }
+
+    /** {@code entry} is the value of the batch's counter, which identifies this run of it. */
+    private BlockingBatch blockingBatch(int owner, long entry, long notBeforeNanos) {
+        long inside = (entry - 1) | 1;
+        return new BlockingBatch(owner, () -> !isInProgress(owner, inside) && Stopwatch.nanos() - notBeforeNanos >= 0);
     }
 
     // ---- exclusive
@@ -261,7 +267,7 @@ public final class KeyspaceLock {
         open();
         timeoutNanos = Math.min(2 * timeoutNanos, MAX_TIMEOUT_NANOS);
         long now = Stopwatch.nanos();
-        BlockingBatch found = new BlockingBatch(this, inside, entry - 1 | 1, now + OPEN_SHARE * (now - closedNanos));
+        BlockingBatch found = blockingBatch(inside, entry, now + OPEN_SHARE * (now - closedNanos));
         longRunning = found;
         return found;
     }

@@ -8,7 +8,7 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * The FIFO queue of threads that are waiting for a lock stripe.
  *
- * <p>A batch that releases stripes wakes the longest-waiting thread for each. That thread may find the stripe locked
+ * <p>A batch that releases stripes wakes the readers and the longest-waiting writer of each. A thread may find the stripe locked
  * again, because any batch can take a free stripe, and then keeps its position. Sleeps are bounded, so a missed wakeup
  * is harmless.
  *
@@ -19,10 +19,12 @@ public final class StripeQueue {
 
     private static final class Sleeper {
         private final int stripe;
+        private final LockMode mode;
         private final Thread thread = Thread.currentThread();
 
-        Sleeper(int stripe) {
+        Sleeper(int stripe, LockMode mode) {
             this.stripe = stripe;
+            this.mode = mode;
         }
     }
 
@@ -35,8 +37,8 @@ public final class StripeQueue {
     }
 
     /** Sleeps until an attempt ends the wait. */
-    public void sleepUntil(int stripe, Attempt attempt) {
-        Sleeper sleeper = new Sleeper(stripe);
+    public void sleepUntil(int stripe, LockMode mode, Attempt attempt) {
+        Sleeper sleeper = new Sleeper(stripe, mode);
         sleepers.add(sleeper);
         try {
             for (long left = attempt.nanosLeft(); left > 0; left = attempt.nanosLeft()) {
@@ -47,16 +49,17 @@ public final class StripeQueue {
         }
     }
 
-    /** Wakes threads that wait for stripes that are free now. */
+    /** Wakes threads that wait for stripes that they can get now. */
     public void wake(Stripes stripes) {
         VarHandle.fullFence(); // order the stripe releases before the check for waiters
         if (sleepers.isEmpty()) {
             return;
         }
-        int last = -1;
+        int ofLastWriter = -1;
         for (Sleeper sleeper : sleepers) {
-            if (sleeper.stripe != last && stripes.owner(sleeper.stripe) == 0) {
-                last = sleeper.stripe;
+            boolean isReader = sleeper.mode == LockMode.SHARED;
+            if ((isReader || sleeper.stripe != ofLastWriter) && stripes.isAvailable(sleeper.stripe, sleeper.mode)) {
+                ofLastWriter = isReader ? ofLastWriter : sleeper.stripe;
                 LockSupport.unpark(sleeper.thread);
             }
         }

@@ -4,31 +4,48 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * Striped key locks, indexed by key hash. Each stripe holds the ID of the batch that owns it, or 0.
+ * Striped key locks, indexed by key hash. A stripe is free, has one exclusive <em>owner</em>, or is shared by
+ * <em>readers</em>. Only the number of readers is stored, so each batch remembers which stripes it shares.
  *
- * <p>A batch never waits for a stripe while it holds earlier ones. It commits first, so there is no deadlock. With 2^20
- * stripes of one byte each, two batches with hundreds of random keys rarely collide.
+ * <ul>
+ *   <li>A batch never waits for a stripe while it holds those of earlier commands. It commits first, so there is no
+ *       deadlock. For the same reason it never waits to upgrade a shared stripe.
+ *   <li>A writer that waits for readers <em>reserves</em> the stripe. No further reader gets it until a writer has
+ *       owned it or the reservation is cancelled, so overlapping readers cannot starve writers.
+ *   <li>One batch may own all stripes at once. It takes them while it holds the keyspace lock exclusively, when every
+ *       stripe is free.
+ * </ul>
  *
- * <p>One batch may own all stripes at once. It takes them while it holds the keyspace lock exclusively, when every
- * stripe is free.
+ * <p>With 2^20 stripes of two bytes each, two batches with hundreds of random keys rarely collide.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Stripes {
     private static final int COUNT = 1 << 20;
-    private static final VarHandle OWNER = MethodHandles.arrayElementVarHandle(byte[].class);
+    private static final VarHandle STATE = MethodHandles.arrayElementVarHandle(short[].class);
 
-    private final byte[] owners = new byte[COUNT];
+    /** The ID of the owner or, with {@link #SHARED}, the number of readers. */
+    private static final int HOLDERS = KeyspaceLock.OWNERS_MAX;
+
+    private static final int SHARED = 1 << 8;
+    private static final int RESERVED = 1 << 9;
+    private static final int SLOW_READER = 1 << 10;
+
+    private final short[] states = new short[COUNT];
     private volatile int ownerOfAll;
 
     public static int of(int hash) {
         return hash & COUNT - 1;
     }
 
-    /** The owner of a stripe, 0 if free. */
+    /** The exclusive owner of a stripe, or 0 if it is free or shared. */
     public int owner(int stripe) {
         int all = ownerOfAll;
-        return all != 0 ? all : (byte) OWNER.getVolatile(owners, stripe) & 0xFF;
+        if (all != 0) {
+            return all;
+        }
+        int state = state(stripe);
+        return (state & SHARED) == 0 ? state & HOLDERS : 0;
     }
 
     /** The batch that owns all stripes, or 0. */
@@ -41,11 +58,103 @@ public final class Stripes {
         ownerOfAll = owner;
     }
 
-    public boolean tryTake(int stripe, int owner) {
-        return ownerOfAll == 0 && OWNER.compareAndSet(owners, stripe, (byte) 0, (byte) owner);
+    /** Whether a batch that does not hold the stripe could get it now. */
+    boolean isAvailable(int stripe, LockMode mode) {
+        int state = state(stripe);
+        return ownerOfAll == 0 && (mode == LockMode.SHARED ? admitsReader(state) : (state & HOLDERS) == 0);
     }
 
+    private static boolean admitsReader(int state) {
+        return state == 0 || (state & (SHARED | RESERVED)) == SHARED;
+    }
+
+    /** Takes a stripe exclusively if no batch holds it. */
+    public boolean tryTake(int stripe, int owner) {
+        if (ownerOfAll != 0) {
+            return false;
+        }
+        for (int state = state(stripe); (state & HOLDERS) == 0; state = state(stripe)) {
+            if (change(stripe, state, owner)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Adds a reader, unless the stripe is owned or reserved. The caller must not hold it already.
+     *
+     * @param isSlow whether the reader may wait for the disk or run for a long time
+     */
+    public boolean tryShare(int stripe, boolean isSlow) {
+        if (ownerOfAll != 0) {
+            return false;
+        }
+        for (int state = state(stripe); admitsReader(state); state = state(stripe)) {
+            if (change(stripe, state, (state + 1) | SHARED | (isSlow ? SLOW_READER : 0))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Makes a reader the owner if it is the only one. Otherwise it remains a reader. */
+    public boolean tryUpgrade(int stripe, int owner) {
+        for (int state = state(stripe); (state & HOLDERS) == 1; state = state(stripe)) {
+            if (change(stripe, state, owner)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Releases a stripe that the caller holds in either mode. A reservation outlasts the last reader. */
     public void release(int stripe) {
-        OWNER.setRelease(owners, stripe, (byte) 0);
+        int state = state(stripe);
+        if ((state & SHARED) == 0) {
+            STATE.setRelease(states, stripe, (short) 0);
+            return;
+        }
+        while (!change(stripe, state, (state & HOLDERS) == 1 ? state & RESERVED : state - 1)) {
+            state = state(stripe);
+        }
+    }
+
+    /** Whether a slow reader has joined since the stripe last had no readers. */
+    public boolean hasSlowReader(int stripe) {
+        return (state(stripe) & SLOW_READER) != 0;
+    }
+
+    // ---- reservations
+
+    /** Reserves a stripe for the next writer if it has readers. */
+    public void reserve(int stripe) {
+        int state = state(stripe);
+        while ((state & (SHARED | RESERVED)) == SHARED && !change(stripe, state, state | RESERVED)) {
+            state = state(stripe);
+        }
+    }
+
+    /** Whether a stripe is reserved and still has readers. */
+    public boolean isDraining(int stripe) {
+        return (state(stripe) & (SHARED | RESERVED)) == (SHARED | RESERVED);
+    }
+
+    /** Whether a stripe is reserved and its last reader has left. */
+    public boolean awaitsWriter(int stripe) {
+        return state(stripe) == RESERVED;
+    }
+
+    /** Frees a stripe that {@link #awaitsWriter}, for example because the writer's client has disconnected. */
+    public void cancelReservation(int stripe) {
+        change(stripe, RESERVED, 0);
+    }
+
+    private int state(int stripe) {
+        return (short) STATE.getVolatile(states, stripe);
+    }
+
+    private boolean change(int stripe, int from, int to) {
+        return STATE.compareAndSet(states, stripe, (short) from, (short) to);
     }
 }

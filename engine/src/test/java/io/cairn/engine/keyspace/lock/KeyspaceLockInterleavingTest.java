@@ -30,6 +30,12 @@ class KeyspaceLockInterleavingTest {
     }
 
     @Test
+    void readersShareAStripeThatNoWriterOwns() {
+        new ModelCheck(2, 2, 20, 60).assertInvariants(SharedStripe.class);
+        new ModelCheck(MAX_THREADS, 1, 12, 60).assertInvariants(SharedStripe.class);
+    }
+
+    @Test
     void twoThreadsExcludeEachOther() {
         new ModelCheck(2, 2, 6, 100).assertInvariants(Batches.class);
     }
@@ -72,13 +78,66 @@ class KeyspaceLockInterleavingTest {
         }
 
         @Operation
-        public void release() {
-            stripes.release(0);
+        public boolean share() {
+            return stripes.tryShare(0, false);
+        }
+
+        @Operation
+        public void reserve() {
+            stripes.reserve(0);
         }
 
         @Operation
         public int owner() {
             return stripes.owner(0);
+        }
+    }
+
+    /** Readers, writers and upgrades compete for a stripe, while reservations come and go. */
+    @Param(name = "thread", gen = ThreadIdGen.class)
+    public static final class SharedStripe {
+        private final Stripes stripes = new Stripes();
+        private final AtomicInteger readers = new AtomicInteger();
+        private final AtomicInteger writers = new AtomicInteger();
+
+        @Operation
+        public void read(@Param(name = "thread") int thread, boolean upgrades) {
+            if (!stripes.tryShare(0, upgrades)) {
+                stripes.cancelReservation(0);
+                return;
+            }
+            readers.incrementAndGet();
+            assertEquals(0, writers.get(), "writers beside a reader");
+            assertEquals(0, stripes.owner(0), "owner of a shared stripe");
+            readers.decrementAndGet();
+            if (upgrades && stripes.tryUpgrade(0, thread + 1)) {
+                assertAlone(thread + 1);
+            }
+            stripes.release(0);
+        }
+
+        @Operation
+        public void write(@Param(name = "thread") int thread) {
+            if (stripes.tryTake(0, thread + 1)) {
+                assertAlone(thread + 1);
+                stripes.release(0);
+            } else {
+                stripes.reserve(0);
+            }
+        }
+
+        @Validate
+        public void nothingButAReservationRemains() {
+            assertTrue(stripes.isAvailable(0, LockMode.EXCLUSIVE));
+            assertFalse(stripes.hasSlowReader(0));
+            assertTrue(stripes.isAvailable(0, LockMode.SHARED) != stripes.awaitsWriter(0));
+        }
+
+        private void assertAlone(int owner) {
+            assertEquals(1, writers.incrementAndGet(), "writers");
+            assertEquals(0, readers.get(), "readers beside a writer");
+            assertEquals(owner, stripes.owner(0));
+            writers.decrementAndGet();
         }
     }
 
@@ -108,6 +167,18 @@ class KeyspaceLockInterleavingTest {
                 stripes.release(STRIPE);
             } else {
                 read();
+            }
+            lock.leave(owner);
+        }
+
+        @Operation
+        public void readKey(@Param(name = "thread") int thread) {
+            int owner = owner(thread);
+            lock.enter(owner);
+            if (stripes.tryShare(STRIPE, false)) {
+                assertEquals(0, writers.get(), "writers beside a reader");
+                read();
+                stripes.release(STRIPE);
             }
             lock.leave(owner);
         }
@@ -144,7 +215,7 @@ class KeyspaceLockInterleavingTest {
 
         @Validate
         public void everythingIsReleased() {
-            assertEquals(0, stripes.owner(STRIPE));
+            assertTrue(stripes.isAvailable(STRIPE, LockMode.EXCLUSIVE));
             assertFalse(lock.hasWaiting());
         }
 

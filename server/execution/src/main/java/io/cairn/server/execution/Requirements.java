@@ -2,6 +2,7 @@ package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.batch.BatchNeeds;
+import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import io.cairn.server.session.Session;
@@ -106,6 +107,13 @@ public final class Requirements {
     }
 
     // ---- keys
+
+    /** The mode in which the command's keys are locked. Blocking commands need the stripes to order their arrivals. */
+    LockMode lockMode(CommandTable.Entry entry) {
+        return entry.is(Flag.READONLY) && !entry.is(Flag.BLOCKING) && !mayChange(entry)
+                ? LockMode.SHARED
+                : LockMode.EXCLUSIVE;
+    }
 
     /** The keys that are locked from before the command runs until the batch is committed. */
     List<DbKey> keys(int databases, Session session, CommandTable.Entry entry, byte[][] args) {

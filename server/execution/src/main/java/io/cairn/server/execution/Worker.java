@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.ack.Dependency;
 import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
+import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.StorageException;
@@ -44,7 +45,7 @@ import org.slf4j.LoggerFactory;
  *       --> null --> retried where or when its needs are met
  * </pre>
  *
- * <p>Locks are held until the commit. EXEC counts as one command: it locks its queued and watched keys, so no
+ * <p>Locks are held until the commit, and read-only commands share them. EXEC counts as one command: it locks its queued and watched keys, so no
  * intermediate state is visible.
  *
  * <p>A batch with changes takes effect at its commit. A read joins it only with the lock of its key, and only if the
@@ -138,10 +139,12 @@ public final class Worker implements Committer {
      * @return the reply, or null if the command must wait
      */
     public @Nullable Reply run(Session session, CommandTable.Entry entry, byte[][] args, List<DbKey> more) {
-        Reply reply = runUnless(lock(session, entry, args, more), session, entry, args);
+        LockMode mode = more.isEmpty() ? requirements.lockMode(entry) : LockMode.EXCLUSIVE;
+        Reply reply = runUnless(lock(session, entry, args, more, mode), session, entry, args);
         if (reply == null && need instanceof BatchNeeds.Key held && entry.onlyKey() > 0 && more.isEmpty()) {
             commit(); // A read without a lock has found that it needs one, and only an empty batch may wait.
-            return run(session, entry, args, List.of(held.key()));
+            mode = mode == LockMode.SHARED ? held.mode() : mode;
+            return runUnless(lock(session, entry, args, List.of(held.key()), mode), session, entry, args);
         }
         return reply;
     }
@@ -164,15 +167,16 @@ public final class Worker implements Committer {
     }
 
     /** Locks the command's keys, in the open batch if that needs no waiting. Returns the blocking batch, or null. */
-    private @Nullable BlockingBatch lock(Session session, CommandTable.Entry entry, byte[][] args, List<DbKey> more) {
+    private @Nullable BlockingBatch lock(
+            Session session, CommandTable.Entry entry, byte[][] args, List<DbKey> more, LockMode mode) {
         if (batch.isOpen()) {
             boolean joins = author == null
                     && !mayReselect
                     && !batch.needs().isFull()
                     && !isAuthor(session, entry, args)
                     && !requirements.needsCommit(session, entry)
-                    && (!batch.mayWaitForDisk() || Stopwatch.nanos() - begunNanos < YOUNG_NANOS)
-                    && tryLock(session, entry, args);
+                    && (!batch.mayWaitForDisk() || joinsOnPool(session, entry))
+                    && tryLock(session, entry, args, mode);
             if (joins) {
                 batch.begin(); // Another batch may have seen one of the keys expire since the previous command.
                 return null;
@@ -182,10 +186,15 @@ public final class Worker implements Committer {
         batch.begin();
         List<DbKey> keys = requirements.keys(batch.databases(), session, entry, args);
         keys.addAll(more);
-        BlockingBatch blocker = keys.isEmpty() ? null : batch.tryLockAll(keys);
+        BlockingBatch blocker = keys.isEmpty() ? null : batch.tryLockAll(keys, mode);
         begunNanos = Stopwatch.nanos();
         batch.begin(); // it may have waited, and TTLs count from now
         return blocker;
+    }
+
+    /** A script must not inherit shared stripes: their readers are anonymous, so it could not be reported as busy. */
+    private boolean joinsOnPool(Session session, CommandTable.Entry entry) {
+        return Stopwatch.nanos() - begunNanos < YOUNG_NANOS && !requirements.runsScript(session, entry);
     }
 
     /**
@@ -202,26 +211,36 @@ public final class Worker implements Committer {
                 : tracking.mayChangeOwn(entry, session.db(), args);
     }
 
+    /** Whether the command only reads one key, which the batch has written. The batch would have to commit first. */
+    public boolean readsUncommitted(Session session, CommandTable.Entry entry, byte[][] args) {
+        int only = entry.onlyKey();
+        return only > 0
+                && only < args.length
+                && !requirements.mayChange(entry)
+                && !session.transaction().isOpen()
+                && batch.isTouched(session.db(), args[only]);
+    }
+
     /** Locks the keys if the command can run in the open batch. On failure, some may remain locked. */
-    private boolean tryLock(Session session, CommandTable.Entry entry, byte[][] args) {
+    private boolean tryLock(Session session, CommandTable.Entry entry, byte[][] args, LockMode mode) {
         boolean isLateRead = !requirements.mayChange(entry) && entry.onlyKey() != 0 && batch.hasEffects();
         if (!isLateRead && !entry.locks() && !requirements.isExec(entry)) {
             return true;
         }
         int only = entry.onlyKey();
         if (only > 0) {
-            return only >= args.length || tryLock(session.db(), args[only], isLateRead);
+            return only >= args.length || tryLock(session.db(), args[only], isLateRead, mode);
         }
         for (DbKey key : requirements.keys(batch.databases(), session, entry, args)) {
-            if (!tryLock(key.db(), key.key(), isLateRead)) {
+            if (!tryLock(key.db(), key.key(), isLateRead, mode)) {
                 return false;
             }
         }
         return !isLateRead || !entry.isExclusive(args); // SORT_RO finds the keys of its patterns only while it runs
     }
 
-    private boolean tryLock(int db, byte[] key, boolean isLateRead) {
-        return isLateRead ? batch.tryLockForRead(db, key) : batch.tryLock(db, key);
+    private boolean tryLock(int db, byte[] key, boolean isLateRead, LockMode mode) {
+        return isLateRead || mode == LockMode.SHARED ? batch.tryLockForRead(db, key, mode) : batch.tryLock(db, key);
     }
 
     /**

@@ -83,6 +83,8 @@ final class Workload {
     private static final List<Set<Feature>> THEMES = List.of(
             Set.of(),
             Set.of(Feature.OWN_KEYS),
+            Set.of(Feature.OWN_KEYS, Feature.LARGE_VALUES, Feature.TTL),
+            Set.of(Feature.LARGE_VALUES, Feature.ONE_WRITER),
             Set.of(Feature.FAILED_APPENDS),
             Set.of(Feature.TTL),
             Set.of(Feature.TTL, Feature.FIELD_TTL, Feature.UNITS),
