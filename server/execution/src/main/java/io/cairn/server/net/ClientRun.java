@@ -216,9 +216,15 @@ final class ClientRun {
         try {
             for (int ran = 0; !mustWait(); ran++) {
                 // Run at least one command: this client's input may be what keeps the iteration from ending.
-                if ((ran >= RUN_AT_ONCE || ran > 0 && loop.isTurnOver()) && isMoreDecoded()) {
+                if (((ran >= RUN_AT_ONCE || ran > 0 && loop.isTurnOver()) && isMoreDecoded())
+                        || (loop.isRunningReads() && isWriteNext())) {
                     beReady();
                     loop.readyLater(connection);
+                    return;
+                }
+                if (loop.maySaveCommit() && isReadOfUncommittedNext()) {
+                    beReady();
+                    loop.readyAfterCommit(connection);
                     return;
                 }
                 ParsedRequest next = next();
@@ -236,6 +242,18 @@ final class ClientRun {
             reply(Reply.error(e.reply()), false);
             connection.session().closeAfterReply();
         }
+    }
+
+    private boolean isWriteNext() {
+        ParsedRequest next = requestQueue.peek();
+        CommandTable.Entry entry = next == null ? null : next.entry();
+        return entry != null && requirements.mayChange(entry);
+    }
+
+    private boolean isReadOfUncommittedNext() {
+        ParsedRequest next = requestQueue.peek();
+        CommandTable.Entry entry = next == null ? null : next.entry();
+        return next != null && entry != null && worker.readsUncommitted(connection.session(), entry, next.args());
     }
 
     private boolean isMoreDecoded() {

@@ -43,6 +43,10 @@ import org.slf4j.LoggerFactory;
  *       last so that they see their connection's earlier writes.
  * </ol>
  *
+ * <p>A read of a key that the batch has written must wait for the commit. Its client yields meanwhile, and after the
+ * commit all such reads run before the next write. Clients that alternate writes and reads of one key thus share their
+ * commits.
+ *
  * <p>The next step in the request path is {@link ReplyGate}.
  *
  * <p><i>Confined to the event loop thread.</i>
@@ -82,6 +86,7 @@ final class Loop {
     private final Queue<Connection> dismissed = new ConcurrentLinkedQueue<>();
     private final Deque<Connection> ready = new ArrayDeque<>();
     private final Deque<Connection> unfinished = new ArrayDeque<>(); // have yielded with requests left
+    private final Deque<Connection> readers = new ArrayDeque<>(); // have yielded until the next commit
     private final List<ClientRun> offloaded = new ArrayList<>(); // their next commands go to the pool
     private final AtomicInteger fullPushQueues;
     private final ReplicaWait replicaWait;
@@ -91,6 +96,7 @@ final class Loop {
     private final Traffic traffic;
     private boolean endScheduled;
     private boolean isUnfinishedDue; // no unfinished connection ran in the last iteration
+    private boolean isRunningReads; // the readers are running
     private int closings;
     private long loggedMillis;
     private int uncommittedCommands;
@@ -248,6 +254,25 @@ final class Loop {
     /** Queues a connection that has yielded with requests left. */
     void readyLater(Connection connection) {
         add(unfinished, connection);
+    }
+
+    /** Queues a connection whose next request reads a key that the batch has written. */
+    void readyAfterCommit(Connection connection) {
+        add(readers, connection);
+    }
+
+    /** Whether a read that needs a commit should yield, because other clients may share that commit. */
+    boolean maySaveCommit() {
+        return !isRunningReads && hasReady();
+    }
+
+    /** Whether a write should yield, because it could force another commit for the reads that have waited. */
+    boolean isRunningReads() {
+        return isRunningReads;
+    }
+
+    private boolean hasReady() {
+        return !(ready.isEmpty() && unfinished.isEmpty() && readers.isEmpty());
     }
 
     private void add(Deque<Connection> waiting, Connection connection) {
@@ -408,7 +433,7 @@ final class Loop {
         } finally {
             endScheduled = false;
             finishBatch();
-            if (!ready.isEmpty() || !unfinished.isEmpty()) {
+            if (hasReady()) {
                 eventLoop.executeAfterEventLoopIteration(nextTurn); // the next iteration reads sockets first
             }
         }
@@ -416,7 +441,7 @@ final class Loop {
 
     /**
      * Runs ready requests within the budget of the iteration: new requests first, then the remainder of long pipelines,
-     * which run at least every other iteration.
+     * which run at least every other iteration. Reads that waited for the previous commit precede both.
      */
     private void runReady() {
         turnCommands = 0;
@@ -424,17 +449,41 @@ final class Loop {
         try {
             fetching.run(ready);
         } finally { // a failed prefetch must not stall the loop
+            runReaders();
             boolean ranUnfinished = false;
-            while (!(ready.isEmpty() && unfinished.isEmpty()) && !isTurnOver()) {
+            while (hasReady() && !isTurnOver()) {
+                if (ready.isEmpty() && unfinished.isEmpty()) {
+                    runReaders();
+                    continue;
+                }
                 boolean continues = !unfinished.isEmpty() && (ready.isEmpty() || isUnfinishedDue && !ranUnfinished);
-                Connection next = (continues ? unfinished : ready).remove();
                 ranUnfinished |= continues;
-                readyBytes -= next.readyBytes();
-                next.runReady();
+                run((continues ? unfinished : ready).remove());
             }
             isUnfinishedDue = !ranUnfinished;
             CommandRate.ofThisThread().add(turnCommands, batchMillis);
         }
+    }
+
+    /** Commits, and runs the clients that have waited for that up to their next write. */
+    private void runReaders() {
+        if (readers.isEmpty()) {
+            return;
+        }
+        commit();
+        isRunningReads = true;
+        try {
+            while (!readers.isEmpty() && !isTurnOver()) {
+                run(readers.remove());
+            }
+        } finally {
+            isRunningReads = false;
+        }
+    }
+
+    private void run(Connection connection) {
+        readyBytes -= connection.readyBytes();
+        connection.runReady();
     }
 
     /** Commits the batch and sends all output. */
