@@ -280,11 +280,6 @@ class ArchitectureTest {
                     "RowAccess",
                     "WholeDatabases"),
             new PermittedCycle(
-                    "the lock reports when a blocking batch has finished",
-                    "engine.keyspace.lock",
-                    "KeyspaceLock",
-                    "BlockingBatch"),
-            new PermittedCycle(
                     "the range cache, its shards, entries and cursors share one data structure",
                     "engine.rows.cache",
                     "CachedRange",
