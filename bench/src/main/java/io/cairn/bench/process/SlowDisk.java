@@ -63,6 +63,13 @@ public record SlowDisk(long readMicros, long syncMicros, long iops, long megabyt
                 .environment("SLOW_DISK_BYTES", Long.toString(megabytesPerSecond * 1_000_000));
     }
 
+    /** From the server's next start, its syncs block for as long as the given file exists. */
+    public static void hangWhileExists(Path file, ServerProcess server, Scratch scratch)
+            throws IOException, InterruptedException {
+        server.environment("LD_PRELOAD", library(scratch).toString())
+                .environment("SLOW_DISK_HANG_FILE", file.toAbsolutePath().toString());
+    }
+
     private static Path library(Scratch scratch) throws IOException, InterruptedException {
         Path library = scratch.path().resolve("slow-disk.so").toAbsolutePath();
         if (Files.exists(library)) {

@@ -2,8 +2,11 @@ package io.cairn.bench.soak;
 
 import io.cairn.bench.process.MemoryLimit;
 import io.cairn.bench.process.Program;
+import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.SlowDisk;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -31,7 +34,9 @@ final class Shard implements AutoCloseable {
     enum Failover {
         SIGKILL,
         SIGTERM,
-        MANUAL
+        MANUAL,
+        /** The primary's syncs block until a replica has taken its place. */
+        HUNG_DISK
     }
 
     private final Path cairn;
@@ -65,6 +70,9 @@ final class Shard implements AutoCloseable {
             }
             if (heap != null) {
                 node.environment("CAIRN_JAVA_OPTS", "-Xmx" + heap);
+            }
+            if (!node.equals(longLived())) {
+                SlowDisk.hangWhileExists(hangFile(node), node, new Scratch(directory));
             }
             node.start();
             create.add("127.0.0.1:" + node.port());
@@ -108,6 +116,14 @@ final class Shard implements AutoCloseable {
         }
         if (kind == Failover.MANUAL) {
             promote(longLived());
+        } else if (kind == Failover.HUNG_DISK) {
+            ServerProcess hung = primary;
+            Files.createFile(hangFile(hung));
+            try {
+                await("a new primary", () -> nodes.stream().anyMatch(node -> !node.equals(hung) && isPrimary(node)));
+            } finally {
+                Files.delete(hangFile(hung));
+            }
         } else {
             fullResyncs();
             if (kind == Failover.SIGKILL) {
@@ -160,6 +176,10 @@ final class Shard implements AutoCloseable {
         fullResyncs();
         nodes.stream().filter(node -> !node.equals(primary)).forEach(Shard::stopCleanly);
         stopCleanly(primary);
+    }
+
+    private static Path hangFile(ServerProcess node) {
+        return node.directory().resolveSibling(node.name() + ".hung");
     }
 
     private static void stopCleanly(ServerProcess node) {

@@ -46,7 +46,7 @@ import redis.clients.jedis.Jedis;
             "Runs three nodes with more data than memory, with mixed types, expiry, backups and failovers.",
             "The exit status is 0 if resource usage levels off, requests never stall for a minute, no acknowledged"
                     + " write of a string is lost, no node crashes or logs an error, the replicas are equal, and a"
-                    + " restore matches the primary. It needs the permission to create cgroups, and disk space for"
+                    + " restore matches the primary. It needs cc, the permission to create cgroups, and disk space for"
                     + " about seven times the data."
         })
 public final class SoakCommand implements Callable<Integer> {
@@ -165,7 +165,7 @@ public final class SoakCommand implements Callable<Integer> {
         sender.setUncaughtExceptionHandler((thread, e) -> fail("the client stopped: " + e));
         sender.start();
         // In an hour, each third has the same failovers and backups.
-        long failoverNanos = TimeUnit.SECONDS.toNanos(interval(200, 3));
+        long failoverNanos = TimeUnit.SECONDS.toNanos(interval(200, Failover.values().length));
         int failovers = 0;
         long replies = 0;
         long progressed = started;

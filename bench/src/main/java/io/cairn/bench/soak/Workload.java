@@ -5,9 +5,11 @@ import static io.cairn.bench.soak.Request.write;
 
 import io.cairn.bench.load.KeyLoader;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,10 +37,11 @@ final class Workload {
             """;
 
     private enum Type {
-        STRING("SET", 80, Ledger.VALUE_BYTES),
+        STRING("SET", 75, Ledger.VALUE_BYTES),
         HASH("HSET", 8, ELEMENTS * Ledger.VALUE_BYTES),
         LIST("RPUSH", 5, ELEMENTS * Ledger.VALUE_BYTES),
         STREAM("XADD", 5, ELEMENTS * Ledger.VALUE_BYTES),
+        JSON("JSON.SET", 5, ELEMENTS * Ledger.VALUE_BYTES),
         SET("SADD", 1, ELEMENTS * MEMBER_BYTES),
         ZSET("ZADD", 1, ELEMENTS * MEMBER_BYTES);
 
@@ -90,7 +93,7 @@ final class Workload {
 
     /** Returns the requests of a random operation. */
     List<Request> next() {
-        return switch (random.nextInt(20)) {
+        return switch (random.nextInt(22)) {
             case 0, 1, 2, 3, 4 -> List.of(overwrite(random.nextInt(count(Type.STRING))));
             case 5, 6, 7, 8, 9 -> List.of(get(random.nextInt(count(Type.STRING))));
             case 10 -> List.of(write("HSET", any(Type.HASH), random.nextInt(ELEMENTS), value()));
@@ -112,6 +115,14 @@ final class Workload {
                 yield List.of(write(
                         "HSETEX", "fields:" + session / ELEMENTS, "EX", ttlSeconds, "FIELDS", 1, session, member()));
             }
+            case 18 -> List.of(write("JSON.SET", any(Type.JSON), "$.items[" + random.nextInt(ELEMENTS) + "]", item()));
+            case 19 -> {
+                String key = any(Type.JSON);
+                yield transaction(
+                        queued("JSON.ARRAPPEND", key, "$.items", item()),
+                        queued("JSON.DEL", key, "$.items[0]"),
+                        queued("JSON.ARRLEN", key, ".items"));
+            }
             default -> List.of(write("SET", "session:" + random.nextInt(SESSIONS), member(), "EX", ttlSeconds));
         };
     }
@@ -122,6 +133,10 @@ final class Workload {
             // Some TTLs outlast the run, so that the final comparisons include TTLs.
             byte[] value = ledger.value(number, 0);
             return List.of(number % 100 == 0 ? write("SET", key, value, "EX", YEAR_SECONDS) : write("SET", key, value));
+        }
+        if (type == Type.JSON) {
+            String items = Stream.generate(this::item).limit(ELEMENTS).collect(Collectors.joining(","));
+            return List.of(write(type.command, key, "$", "{\"items\":[" + items + "]}"));
         }
         List<Request> requests = new ArrayList<>(List.of(write("DEL", key)));
         List<Object> arguments = new ArrayList<>(List.of(key));
@@ -199,6 +214,12 @@ final class Workload {
 
     private byte[] value() {
         return randomBytes(Ledger.VALUE_BYTES);
+    }
+
+    /** Returns a JSON object of about the size of a value. */
+    private String item() {
+        String text = Base64.getEncoder().encodeToString(randomBytes(Ledger.VALUE_BYTES * 3 / 4));
+        return "{\"id\":" + random.nextInt() + ",\"text\":\"" + text + "\"}";
     }
 
     private byte[] member() {

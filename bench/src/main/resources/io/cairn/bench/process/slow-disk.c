@@ -9,6 +9,7 @@
  *     SLOW_DISK_SYNC_MICROS   added to each fsync and fdatasync
  *     SLOW_DISK_IOPS          the cap on operations per second; a request counts once for each 256 KiB
  *     SLOW_DISK_BYTES         the cap on bytes per second
+ *     SLOW_DISK_HANG_FILE     the path of a file; syncs block for as long as it exists
  *
  * Reads and writes share both caps. A read is charged for the bytes that the kernel fetched for it, so direct reads,
  * page cache misses and read-ahead count, and page cache hits do not. Writes are charged when their file descriptor is
@@ -48,6 +49,7 @@ struct cap {
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct cap operations, bandwidth;
 static int64_t read_nanos, sync_nanos;
+static const char *hang_file;
 static _Atomic int64_t unsynced[MAX_DESCRIPTORS];
 
 static int64_t setting(const char *name) {
@@ -58,6 +60,7 @@ static int64_t setting(const char *name) {
 __attribute__((constructor)) static void configure(void) {
     read_nanos = 1000 * setting("SLOW_DISK_READ_MICROS");
     sync_nanos = 1000 * setting("SLOW_DISK_SYNC_MICROS");
+    hang_file = getenv("SLOW_DISK_HANG_FILE");
     operations.per_second = setting("SLOW_DISK_IOPS");
     bandwidth.per_second = setting("SLOW_DISK_BYTES");
 }
@@ -96,6 +99,7 @@ static _Atomic int64_t *unsynced_of(int fd) {
 
 /* Serves what was written to a descriptor. The last request has the given latency. */
 static void write_back(int fd, int64_t latency_nanos) {
+    while (hang_file && access(hang_file, F_OK) == 0) usleep(10000);
     int64_t left = atomic_exchange(unsynced_of(fd), 0);
     for (; left > WRITEBACK_BYTES; left -= WRITEBACK_BYTES) serve(WRITEBACK_BYTES, 0);
     serve(left, latency_nanos);

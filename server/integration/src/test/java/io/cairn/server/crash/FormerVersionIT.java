@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Checks that data directories written by earlier versions open with all their data. Each is stored in a resource file
  * of this class.
  *
- * <p>Those in {@code former} are named after the commit that wrote them. They also contain {@code expected.rdb}, which
+ * <p>Those in {@code former} are named after the commit or release that wrote them. They also contain {@code expected.rdb}, which
  * that version produced by starting on a copy of the directory and running SAVE. They hold values of all types in all
  * layouts, functions, groups with pending entries and several databases, written half before a SAVE and half after it.
  * The other two were made by killing a server that had run {@link #COMMANDS}.
@@ -96,7 +96,9 @@ class FormerVersionIT {
                 "04c4528-cluster-killed",
                 RELEASED,
                 "f1b3e660-rocksdb-killed",
-                "f1b3e660-cluster-killed"
+                "f1b3e660-cluster-killed",
+                "1.0.0-rocksdb-killed",
+                "1.0.0-memory-killed"
             })
     void opensTheDirectoryOfAReleasedVersion(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);

@@ -19,7 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Archives of format version 1, written by commit {@code ec3e8b22}, and one of version 2 without an owner, written by commit {@code 491206d6}.
+ * Archives of format version 1, written by commit {@code ec3e8b22}, one of version 2 without an owner, written by commit {@code 491206d6},
+ * and one with an owner, written by release 1.0.0.
  * Each comes with the data directory of its server. That server ran: a base backup,
  * {@code SET a 1}, {@code HSET hash field value}, {@code SET b 2}, a restart, {@code SET c 3}, a base backup, {@code DEL a}, {@code SET d 4}, and
  * {@code SET pending 5}, which was not archived.
@@ -29,7 +30,7 @@ final class FormerArchiveIT {
     private Path directory;
 
     @ParameterizedTest
-    @ValueSource(strings = {"version1-archive-dir.zip", "version2-without-owner.zip"})
+    @ValueSource(strings = {"version1-archive-dir.zip", "version2-without-owner.zip", "version2-with-owner.zip"})
     void archiveDir(String sample) throws IOException {
         unpack(sample);
         Path progress = directory.resolve("data/archive/progress");
