@@ -63,13 +63,13 @@ final class ExampleRunner implements AutoCloseable {
 
     /** Any other program fails the test, so that a new example is either executed or excluded deliberately. */
     private static final Pattern PROGRAMS = Pattern.compile(
-            "(until )?((bin/)?cairn[- ](server|cluster|status|config|check|log|backup|load|rdb|rebalance)|redis-(cli|server)|cp|mv|chmod|chown|mkdir)( .*)?");
+            "(until )?((bin/)?cairn[- ](server|cluster|status|config|check|log|backup|load|rdb|rebalance|salvage)|redis-(cli|server|sentinel)|cp|mv|chmod|chown|mkdir)( .*)?");
 
     /** Kills the first server, or the one with the given port. A test waits for a condition instead of sleeping. */
     private static final Pattern KILL = Pattern.compile("kill -9 %(?:1|\\?(\\d+))(?: && sleep \\d+)?");
 
     private static final Pattern SERVER =
-            Pattern.compile("(bin/)?(cairn[- ]server|redis-server|cairn[- ]backup follow) .*");
+            Pattern.compile("(bin/)?(cairn[- ]server|redis-server|redis-sentinel|cairn[- ]backup follow) .*");
     private static final Pattern CONNECTING_TOOL = Pattern.compile(
             "(bin/)?cairn[- ](status|rebalance|backup (?!list|show|verify|prune|restore|follow|export(?!.*--to-server))).*");
     private static final Pattern HOST = Pattern.compile(
@@ -92,7 +92,7 @@ final class ExampleRunner implements AutoCloseable {
     ExampleRunner(Path directory) throws IOException {
         this.directory = directory;
         this.shell = new Shell(directory);
-        for (String parent : List.of("var/tmp", "var/lib", "backup")) {
+        for (String parent : List.of("var/tmp", "var/lib", "var/log/cairn", "backup")) {
             Files.createDirectories(directory.resolve(parent));
         }
     }
@@ -142,9 +142,9 @@ final class ExampleRunner implements AutoCloseable {
                 continue;
             }
             if (new Configuration().find(example.firstWord()) != null
-                    && !example.fileName().endsWith(".acl")) {
+                    && !example.fileName().matches(".*\\.acl|sentinel\\.conf")) {
                 Files.writeString(directory.resolve("example.conf"), localized(example.text()));
-                run("cairn-server example.conf");
+                run("cairn server example.conf");
             } else if (example.fileName().isEmpty()) {
                 for (Example.Command command : example.commands()) {
                     run(command);
@@ -212,12 +212,16 @@ final class ExampleRunner implements AutoCloseable {
         }
         Matcher given = Pattern.compile("--port (\\d+)").matcher(line);
         int port = given.find() ? Integer.parseInt(given.group(1)) : DEFAULT_PORT;
+        if (line.startsWith("redis-sentinel")) { // its file has the port
+            return shell.startServer(localized(line + " --bind 127.0.0.1"), "+monitor")
+                    .output();
+        }
         stop(port);
         String command = localized(line + " --bind 127.0.0.1 --port " + port);
         if (line.contains("--cluster-enabled")) {
             command += " --cluster-port " + FreePort.find();
         }
-        Shell.Job server = shell.startServer(command + " --repl-diskless-sync-delay 0");
+        Shell.Job server = shell.startServer(command + " --repl-diskless-sync-delay 0 --logfile ''");
         servers.put(port, server);
         return server.output();
     }
@@ -228,7 +232,10 @@ final class ExampleRunner implements AutoCloseable {
         while (port.find()) {
             port.appendReplacement(local, Integer.toString(port(Integer.parseInt(port.group()))));
         }
-        return ABSOLUTE_PATH.matcher(port.appendTail(local)).replaceAll(Matcher.quoteReplacement(directory + "/"));
+        return ABSOLUTE_PATH
+                .matcher(port.appendTail(local))
+                .replaceAll(Matcher.quoteReplacement(directory + "/"))
+                .replace("bind 127.0.0.1 127.0.0.1", "bind 127.0.0.1");
     }
 
     @Override

@@ -15,6 +15,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -41,8 +42,10 @@ class ManualIT {
             "install.md",
             "migration.md",
             "monitoring.md",
+            "operations.md",
             "replication.md",
-            "security.md");
+            "security.md",
+            "sentinel.md");
     private static final Set<String> WITH_DIAGRAMS_ONLY = Set.of("architecture.md", "formats.md", "internals.md");
     private static final String REDIS = "redis-server --dir /var/lib/redis";
 
@@ -82,7 +85,7 @@ class ManualIT {
     void readme() throws IOException {
         examples.before("get trail:2", () -> awaitSuccessor(7001, 7002));
         examples.runPage("README.md");
-        assertEquals("\"north ridge\"\n", examples.run("redis-cli -p 6380 get trail:1"));
+        assertEquals("\"north ridge\"\n", examples.run("redis-cli get trail:1"));
     }
 
     /** Waits until both survivors of a shard know the same new primary, and that serves reads. */
@@ -101,11 +104,76 @@ class ManualIT {
                 && String.valueOf(replica.call("EXISTS", "any")).contains(":" + port);
     }
 
+    /** The page starts the first of three nodes, and the other two start from the same file. */
+    @Test
+    void operations() throws IOException {
+        examples.substitute("/etc/cairn/cairn.conf", "cairn.conf");
+        examples.before(
+                "cairn server /etc",
+                () -> append(
+                        "cairn.conf",
+                        "cluster-node-timeout " + Await.PATIENCE_MILLIS,
+                        "cluster-manual-failover-timeout " + Await.PATIENCE_MILLIS,
+                        "min-replicas-ack-timeout " + Await.PATIENCE_MILLIS,
+                        "min-replicas-max-lag " + Await.PATIENCE_MILLIS / 1000));
+        examples.before("create 10.0.0.1", () -> startOtherNodes(true));
+        examples.before(
+                "cairn status", () -> awaitText("Health ok", () -> examples.run("cairn status -p 6379 || true")));
+        examples.before(
+                "cairn backup flush",
+                () -> awaitText("(integer)", () -> examples.run("redis-cli backup flush || true")));
+        examples.before(
+                "cairn backup restore", () -> awaitText("master", () -> examples.run("redis-cli -p 6380 role")));
+        examples.before(
+                "-p 6390 get",
+                () -> awaitText("north ridge", () -> examples.run("redis-cli -p 6390 get trail:1 || true")));
+        examples.before("cairn salvage", () -> examples.stop(6379));
+        examples.runPage("docs/operations.md");
+    }
+
+    /** Extends a configuration file of the manual with longer timeouts, because the machine may stall. */
+    private void append(String file, String... lines) throws IOException {
+        Files.write(directory.resolve(file), List.of(lines), StandardOpenOption.APPEND);
+    }
+
+    /** Starts the nodes that a page places on 10.0.0.2 and 10.0.0.3, from copies of the first node's file. */
+    private void startOtherNodes(boolean isCluster) throws IOException {
+        for (int node = 2; node <= 3; node++) {
+            int port = 6378 + node;
+            Files.copy(directory.resolve("cairn.conf"), directory.resolve(node + ".conf"));
+            examples.run("cairn server " + node + ".conf --port " + port + " --dir /var/lib/node-" + node
+                    + " --archive-dir /backup/cairn/node-" + node + " --metrics-port 0"
+                    + (isCluster ? " --cluster-enabled yes" : ""));
+            examples.substitute("10.0.0." + node + ":6379", "127.0.0.1:" + port);
+            examples.substitute("-h 10.0.0." + node, "-p " + port);
+        }
+    }
+
+    @Test
+    void sentinel() throws IOException {
+        examples.before("-h 10.0.0.2 replicaof", () -> startOtherNodes(false));
+        examples.before("redis-sentinel", () -> {
+            awaitText("quorum_members:3", () -> examples.run("redis-cli info replication"));
+            append("sentinel.conf", "sentinel down-after-milliseconds main " + Await.PATIENCE_MILLIS);
+            for (int port = 26380; port <= 26381; port++) {
+                Files.copy(directory.resolve("sentinel.conf"), directory.resolve(port + ".conf"));
+                examples.run("redis-sentinel " + port + ".conf --port " + port);
+            }
+        });
+        examples.before(
+                "ckquorum",
+                () -> awaitText(
+                        "OK 3 usable", () -> examples.run("redis-cli -p 26379 sentinel ckquorum main || true")));
+        examples.runPage("docs/sentinel.md");
+        String primary = examples.run("redis-cli -p 26380 sentinel get-master-addr-by-name main");
+        assertTrue(primary.contains("\"" + examples.port(6379) + "\""), primary);
+    }
+
     @Test
     void install() throws IOException {
         Files.writeString(directory.resolve("primary.conf"), "dir var/lib\n");
-        examples.run("cairn-server primary.conf");
-        examples.run("cairn-server --port 6380 --dir /var/tmp/replica --replicaof 127.0.0.1 6379");
+        examples.run("cairn server primary.conf");
+        examples.run("cairn server --port 6380 --dir /var/tmp/replica --replicaof 127.0.0.1 6379");
         examples.substitute("-h PRIMARY", "-p 6379");
         examples.substitute("-h REPLICA", "-p 6380");
         examples.before("failover", () -> awaitOnlineReplica(6379));

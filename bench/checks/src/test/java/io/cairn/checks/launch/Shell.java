@@ -95,8 +95,13 @@ final class Shell implements AutoCloseable {
 
     /** Starts a Cairn or Redis server and waits until it accepts connections. */
     Job startServer(String command) throws IOException {
+        return startServer(command, "ready to accept connections");
+    }
+
+    /** Starts a server and waits until its output, in lower case, contains {@code ready}. */
+    Job startServer(String command, String ready) throws IOException {
         Job job = start("exec " + command);
-        Await.awaitText("ready to accept connections", () -> {
+        Await.awaitText(ready, () -> {
             assertTrue(job.process().isAlive(), command + "\n" + job.output());
             return job.output().toLowerCase(Locale.ROOT);
         });
