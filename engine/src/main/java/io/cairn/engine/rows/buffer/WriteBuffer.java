@@ -354,9 +354,12 @@ public final class WriteBuffer {
         return throttle.flushSteps();
     }
 
-    /** Like {@link #isBehind}, but true slightly earlier, for background writers that yield to clients. */
+    /**
+     * Like {@link #isBehind}, but true slightly earlier, for background writers that yield to clients. They also wait
+     * until very large rows are flushed, because they have no heap budget that would count those.
+     */
     public boolean isNearlyBehind() {
-        return throttle.isNearlyBehind() && canCatchUp();
+        return (throttle.isNearlyBehind() || excessBytes() >= Records.HEAP_BYTES_MAX) && canCatchUp();
     }
 
     private boolean canCatchUp() {

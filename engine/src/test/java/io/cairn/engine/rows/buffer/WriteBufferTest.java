@@ -198,6 +198,20 @@ class WriteBufferTest {
     }
 
     @Test
+    void backgroundWritersWaitUntilAVeryLargeRowIsFlushed() {
+        open(memtable -> await(blocked));
+        rows.add(meta("large", "x".repeat(2 * (int) Records.HEAP_BYTES_MAX)));
+        while (rows.isBehind()) {
+            Thread.onSpinWait(); // until the flush has begun
+        }
+        boolean waits = rows.isNearlyBehind();
+        blocked.countDown();
+        rows.flush();
+        assertTrue(waits);
+        assertFalse(rows.isNearlyBehind());
+    }
+
+    @Test
     void reportsNoBackPressureWhenClosed() throws InterruptedException {
         open(memtable -> await(blocked));
         rows.add(meta("first", "x".repeat((int) WINDOW_BYTES)));
