@@ -7,9 +7,12 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
+import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.wal.CorruptWalException;
 import io.cairn.wal.PeriodicTask;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,6 +24,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A command that cannot be executed is never skipped. The applier <em>stops</em> at it: the rows and the applied
  * offset stay unchanged and reads continue. It resumes only after {@link #resume} or when the keyspace is replaced.
+ *
+ * <p>Without a backlog, the link applies a small record {@linkplain #applyImmediately itself}, which saves waking a
+ * thread. One lock admits either that or the applier thread, and both start at the applied offset and commit whole units.
+ * The link neither waits nor reports failures: the applier thread repeats from the WAL whatever the link did not commit.
  *
  * <p>{@link #start} runs it on the {@code applier} thread until {@link #close}. A simulation calls {@link #runOnce}
  * instead, always from the same thread. On a primary the applier is idle.
@@ -37,7 +44,7 @@ public final class Applier {
      */
     public record Stop(long offset, String command, String reason) {}
 
-    /** Receives the applier's events on the applier thread. */
+    /** Receives the applier's events on the thread that applies the stream. */
     public interface Listener {
         /** Ignores all events. */
         Listener NONE = new Listener() {
@@ -72,6 +79,17 @@ public final class Applier {
         void stopped(Stop stop);
     }
 
+    /** The size of the largest record that the link applies itself. */
+    public static final int IMMEDIATE_BYTES_MAX = 16 << 10;
+
+    /**
+     * A record that has just been appended to the WAL of a keyspace.
+     *
+     * @param from the offset before the record
+     * @param millis the timestamp of the record
+     */
+    record Appended(Keyspace keyspace, long from, ByteBuffer bytes, long millis) {}
+
     private static final Logger LOG = LoggerFactory.getLogger(Applier.class);
     private static final long PERIOD_MILLIS = 100;
     private static final long IDLE_MILLIS = 1000; // while this node is a primary
@@ -81,7 +99,8 @@ public final class Applier {
     private final EngineContext context;
     private final CommittableBatch batch;
     private final CommandExecutor executor;
-    private final CommandApplier.Control control = new Control();
+    private final CommittableBatch immediateBatch;
+    private final ReentrantLock applying = new ReentrantLock(); // guards both batches and the replay
     private final Object progress = new Object();
 
     private volatile Listener listener = Listener.NONE;
@@ -96,6 +115,7 @@ public final class Applier {
     public Applier(EngineContext context, CommittableBatch batch, CommandExecutor executor) {
         this.context = context;
         this.batch = batch;
+        this.immediateBatch = new CommittableBatch(context, false);
         this.executor = executor;
     }
 
@@ -166,11 +186,23 @@ public final class Applier {
 
     /** Applies about {@code maxBytes} of the WAL and returns whether the caller should call again immediately. */
     public boolean runOnce(long maxBytes) {
+        applying.lock();
+        try {
+            return applyChunk(maxBytes);
+        } finally {
+            applying.unlock();
+        }
+    }
+
+    private boolean applyChunk(long maxBytes) {
         if (closed || stop != null || context.primary()) {
             closeReplay();
             return false;
         }
         Keyspace keyspace = context.keyspace();
+        if (replay != null && !replay.isOf(keyspace)) {
+            closeReplay(); // the link has moved on, and the reader would keep a deleted segment open
+        }
         if (keyspace.lagBytes() == 0) {
             return false;
         }
@@ -217,6 +249,50 @@ public final class Applier {
     }
 
     /**
+     * Applies a record on the calling thread, as far as that is possible without blocking and everything before it is
+     * applied. The applier thread gets the rest.
+     */
+    void applyImmediately(Appended record) {
+        if (task.isRunning()) { // a simulation decides by itself when to apply
+            tryApply(record);
+        }
+        if (lagBytes() > 0) {
+            wake();
+        }
+    }
+
+    /** Applies what it can of a record, unless another thread is applying. */
+    void tryApply(Appended record) {
+        if (applying.tryLock()) {
+            try {
+                applyRecord(record);
+            } finally {
+                applying.unlock();
+            }
+        }
+    }
+
+    private void applyRecord(Appended record) {
+        Keyspace keyspace = record.keyspace();
+        if (closed || stop != null || keyspace.state().offset() != record.from()) {
+            return;
+        }
+        try {
+            context.steps().at(Step.BEFORE_IMMEDIATE_APPLY);
+            int db = keyspace.state().streamDb();
+            new CommandApplier(immediateBatch, executor, new Control(keyspace), record.from(), db)
+                    .apply(record.bytes(), record.millis());
+        } catch (WouldBlockException e) {
+            return;
+        } catch (RuntimeException | Error e) {
+            LOG.debug("cannot apply a record on the link thread; the applier thread will repeat it", e);
+            return;
+        }
+        signalProgress();
+        listener.applied();
+    }
+
+    /**
      * Returns whether a retry may succeed. That is true of I/O errors but not of corruption, which is reported without
      * an underlying cause or by its own exception type.
      */
@@ -234,9 +310,8 @@ public final class Applier {
 
     private Replay replay(Keyspace keyspace) throws IOException {
         Replay current = replay;
-        if (current == null || !current.isOf(keyspace)) {
-            closeReplay();
-            current = new Replay(keyspace, batch, executor, control);
+        if (current == null) {
+            current = new Replay(keyspace, batch, executor, new Control(keyspace));
             replay = current;
         }
         return current;
@@ -261,6 +336,12 @@ public final class Applier {
     }
 
     private final class Control implements CommandApplier.Control {
+        private final Keyspace keyspace;
+
+        Control(Keyspace keyspace) {
+            this.keyspace = keyspace;
+        }
+
         @Override
         public void acknowledgementWanted(long offset, boolean isSynced) {
             listener.acknowledgementWanted(offset, isSynced);
@@ -273,8 +354,9 @@ public final class Applier {
 
         @Override
         public boolean isCurrent(long applied) {
-            Replay current = replay;
-            return !context.primary() && current != null && current.isOf(context.keyspace());
+            return !context.primary()
+                    && context.keyspace() == keyspace
+                    && keyspace.state().offset() == applied;
         }
     }
 
@@ -312,6 +394,11 @@ public final class Applier {
         task.stop();
         signalProgress();
         task.join();
-        closeReplay();
+        applying.lock(); // the link may be applying a record
+        try {
+            closeReplay();
+        } finally {
+            applying.unlock();
+        }
     }
 }

@@ -17,12 +17,12 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
+import io.cairn.wal.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.ObjIntConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  *       recorded as diverged ({@link Divergence}).
  *   <li>On a replica, a unit that does not fit in the heap fails in the same way.
  * </ul>
+ *
+ * <p>If the batch must not wait for the disk, the stream has the limits of an event loop. At a unit that would wait,
+ * run long or fail, the applier commits the earlier units and throws, and another applier must continue from there.
  *
  * <p>The applier does not log the stream, which is either already in the WAL or not logged at all. It only records how
  * far the stream has been applied.
@@ -71,6 +74,12 @@ public final class CommandApplier {
     private static final int UNITS_PER_COMMIT = 8192;
     private static final int BYTES_PER_COMMIT = 2 << 20;
 
+    /** The commit visits the cached row of each key again, and this many are still in the CPU caches by then. */
+    private static final int KEYS_PER_COMMIT = 256;
+
+    /** How long a thread that must not block continues with further units. */
+    private static final long NONBLOCKING_NANOS = 1_000_000;
+
     /** A few bytes of the stream can change many rows, so the changes are limited too. */
     private static final long CHANGED_BYTES_PER_COMMIT = 8L * LargeRows.THRESHOLD_BYTES;
 
@@ -92,6 +101,7 @@ public final class CommandApplier {
     private final CommittableBatch batch;
     private final CommandExecutor executor;
     private final Control control;
+    private final boolean mayBlock;
     private final RowPrefetcher unitPrefetcher;
     private final RequestDecoder decoder = RequestDecoder.ofStream();
     private final List<Queued> unit = new ArrayList<>();
@@ -106,6 +116,7 @@ public final class CommandApplier {
     private int units;
     private long unitBytes; // heap held by the commands of the unit
     private boolean contended;
+    private long firstUnitNanos = -1; // when the first unit began, if the thread must not block
 
     /**
      * Creates an applier for the batch's keyspace, which is at {@code position} with {@code db} selected (-1 for none).
@@ -114,6 +125,7 @@ public final class CommandApplier {
         this.batch = batch;
         this.executor = executor;
         this.control = control;
+        this.mayBlock = batch.mayWaitForDisk();
         this.unitPrefetcher = new RowPrefetcher(batch.context());
         this.db = Math.max(db, 0);
         this.appliedDb = this.db;
@@ -122,9 +134,14 @@ public final class CommandApplier {
         this.committed = position;
     }
 
-    /** Enables prefetching for the commands that follow those passed to {@link #take}; see {@link CommandPrefetcher}. */
-    public void prefetchFrom(Supplier<ByteBuffer> upcoming) {
-        prefetcher = new CommandPrefetcher(batch.context(), executor, upcoming);
+    /**
+     * Returns the reader from which the caller must get the commands that it passes to {@link #take}. The rows of later
+     * commands are then prefetched from main memory, and by a {@link CommandPrefetcher} from disk.
+     */
+    public CommandLookahead lookAhead(WalCommands reader) {
+        CommandLookahead commands = new CommandLookahead(reader, batch.context(), executor);
+        prefetcher = new CommandPrefetcher(batch.context(), executor, commands::upcoming);
+        return commands;
     }
 
     /** Returns the database that the stream has selected. */
@@ -144,6 +161,7 @@ public final class CommandApplier {
      * @throws ReplayStoppedException if this stream may no longer change the keyspace
      * @throws ProtocolException if the bytes are not valid commands; earlier units are committed
      * @throws UnitFailedException if a unit cannot be executed; earlier units are committed
+     * @throws WouldBlockException if a unit needs a thread that may block; earlier units are committed
      */
     public void apply(ByteBuffer buffer, long nowMillis) {
         try {
@@ -197,6 +215,9 @@ public final class CommandApplier {
             prefetcher.await(end);
         }
         if (!inMulti) {
+            if (checkId != null) {
+                requireMayBlock(nowMillis);
+            }
             complete(end, nowMillis);
             unit.clear();
             unitBytes = 0;
@@ -204,6 +225,7 @@ public final class CommandApplier {
                 commit(nowMillis);
                 control.checkMarkerReached(checkId);
             } else if (units >= UNITS_PER_COMMIT
+                    || batch.loadedKeys() >= KEYS_PER_COMMIT
                     || end - committed >= BYTES_PER_COMMIT
                     || batch.needs().uncommittedBytes() >= CHANGED_BYTES_PER_COMMIT) {
                 commit(nowMillis);
@@ -273,6 +295,9 @@ public final class CommandApplier {
             byte[][] args = unit.get(i).args();
             exclusive |= SlotControlRecord.isOne(args) || executor.isExclusive(args);
         }
+        if (exclusive || !mayBlock && isTimeUp()) {
+            requireMayBlock(nowMillis);
+        }
         if (exclusive) {
             commit(nowMillis);
             batch.exclusively(nowMillis, () -> {
@@ -293,17 +318,33 @@ public final class CommandApplier {
         try {
             lock(nowMillis);
             execute(end);
-        } catch (UnitFailedException e) {
+        } catch (UnitFailedException | WouldBlockException e) {
             batch.rollback(mark);
             commit(nowMillis);
             throw e;
         }
     }
 
+    private boolean isTimeUp() {
+        long nowNanos = Stopwatch.nanos();
+        firstUnitNanos = firstUnitNanos == -1 ? nowNanos : firstUnitNanos;
+        return nowNanos - firstUnitNanos > NONBLOCKING_NANOS;
+    }
+
+    /** Ends the stream before the current unit, unless the thread may block. */
+    private void requireMayBlock(long nowMillis) {
+        if (!mayBlock) {
+            commit(nowMillis);
+            throw WouldBlockException.INSTANCE;
+        }
+    }
+
     private void begin(long nowMillis) {
         boolean wasOpen = batch.isOpen();
-        if (!wasOpen) {
+        if (!wasOpen && mayBlock) {
             batch.context().admission().await(Writer.BACKGROUND);
+        } else if (!wasOpen && !batch.context().admission().mayWrite(Writer.BACKGROUND)) {
+            throw WouldBlockException.INSTANCE;
         }
         batch.begin(nowMillis); // each unit runs with its record's timestamp
         if (!wasOpen) {
@@ -320,7 +361,9 @@ public final class CommandApplier {
     }
 
     private void execute(long end) {
-        if (!batch.context().primary()) {
+        if (!mayBlock) {
+            batch.beginUnit(false); // limits the rows and the heap, as on an event loop
+        } else if (!batch.context().primary()) {
             batch.needs().limitUnit(spareBytes());
         }
         long diskReads = unit.size() > 1 ? DiskReads.ofThread().count() : 0;
@@ -348,7 +391,7 @@ public final class CommandApplier {
             } catch (StorageException | WouldBlockException e) {
                 throw e; // the engine's own failure, not the command's
             } catch (UnexecutableException e) {
-                if (!e.isKnown() || !skipsErrors()) {
+                if (!e.isKnown() || !skipsErrors() || !mayBlock) { // a skip is recorded on disk
                     throw new UnitFailedException(applied, command.args(), e);
                 }
                 batch.rollback(before);
@@ -387,6 +430,9 @@ public final class CommandApplier {
                 ? wal.identity()
                 : keyspace.state().identity();
         if (divergence().valkeyIds().wrote(history, end)) {
+            if (!mayBlock) {
+                throw WouldBlockException.INSTANCE; // the divergence is recorded on disk, and cannot be rolled back
+            }
             divergence()
                     .skip(
                             applied,
@@ -417,6 +463,7 @@ public final class CommandApplier {
             keys(command, (key, ofDb) -> contended |= !batch.tryLock(ofDb, key));
         }
         if (contended) {
+            requireMayBlock(nowMillis);
             commit(nowMillis);
             begin(nowMillis);
             List<DbKey> all = new ArrayList<>();

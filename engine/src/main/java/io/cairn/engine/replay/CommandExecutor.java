@@ -2,6 +2,8 @@ package io.cairn.engine.replay;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.DryRun;
+import io.cairn.engine.keyspace.batch.RowFetch;
+import io.cairn.engine.types.ElementFetch;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +32,18 @@ public interface CommandExecutor {
     default @Nullable DryRun dryRun(int db, byte[][] args) {
         return null;
     }
+
+    /**
+     * Adds the command's key to a prefetch, if it has exactly one. The command may be invalid.
+     *
+     * @return whether the command also names {@linkplain #prefetchElements elements}
+     */
+    default boolean prefetchKey(byte[][] args, RowFetch into) {
+        return false;
+    }
+
+    /** Adds the elements that the command looks up to a prefetch. The command may be invalid. */
+    default void prefetchElements(byte[][] args, ElementFetch into) {}
 
     /** Passes each key of the command and its database to {@code each}. {@code db} is the selected database. */
     void keys(int db, byte[][] args, ObjIntConsumer<byte[]> each);

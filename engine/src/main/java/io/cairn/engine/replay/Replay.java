@@ -31,7 +31,8 @@ public final class Replay implements Closeable {
 
     private final Keyspace keyspace;
     private final RecordClock clock;
-    private final WalCommands commands;
+    private final WalCommands reader;
+    private final CommandLookahead commands;
     private final CommandApplier applier;
 
     /**
@@ -45,8 +46,8 @@ public final class Replay implements Closeable {
                 batch, executor, control, from, keyspace.state().streamDb());
         Wal wal = Wal.require(keyspace.wal());
         this.clock = wal.clock();
-        this.commands = WalCommands.of(wal.reader(from));
-        applier.prefetchFrom(commands::upcoming);
+        this.reader = WalCommands.of(wal.reader(from));
+        this.commands = applier.lookAhead(reader);
     }
 
     /** Applies the whole WAL of a keyspace that is not yet in use. */
@@ -80,7 +81,7 @@ public final class Replay implements Closeable {
         long until = applier.committed() + maxBytes;
         try {
             while (commands.position() < until || applier.isWithinUnit()) {
-                byte[][] args = commands.next(applier.spareBytes());
+                byte[][] args = commands.next(applier.db(), applier.spareBytes());
                 if (args == null) {
                     if (applier.isWithinUnit()) {
                         throw new ProtocolException("the WAL ends within a transaction");
@@ -107,7 +108,7 @@ public final class Replay implements Closeable {
     @Override
     public void close() throws IOException {
         try (clock) {
-            commands.close();
+            reader.close();
         }
     }
 }

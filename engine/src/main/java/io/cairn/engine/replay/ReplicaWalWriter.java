@@ -28,6 +28,7 @@ public final class ReplicaWalWriter {
 
     private @Nullable Keyspace partsOf;
     private ValueType newestType = ValueType.BASELINE;
+    private Applier.@Nullable Appended unapplied; // a small record for which the applier has not been woken
 
     /**
      * @param logged called after each appended record
@@ -45,17 +46,37 @@ public final class ReplicaWalWriter {
     }
 
     /**
-     * Appends complete atomic units as one record.
+     * Appends complete atomic units as one record. The caller must call {@link #apply} before it waits for more input.
      *
      * @param dbAfter the database that the stream has selected after them
      * @throws ReplayStoppedException if this link is no longer current
      * @throws StorageException if the append fails; none of the units is in the WAL then
      */
     public void append(ByteBuffer units, int dbAfter) {
-        context.shared(() ->
-                current().receive(units, newestType, dbAfter, context.clock().wallMillis()));
+        boolean keepsCopy = unapplied == null && units.remaining() <= Applier.IMMEDIATE_BYTES_MAX;
+        ByteBuffer copy = keepsCopy
+                ? ByteBuffer.allocate(units.remaining()).put(units.duplicate()).flip()
+                : null;
+        context.shared(() -> {
+            Keyspace keyspace = current();
+            long from = keyspace.end();
+            long millis = context.clock().wallMillis();
+            keyspace.receive(units, newestType, dbAfter, millis);
+            unapplied = copy == null ? null : new Applier.Appended(keyspace, from, copy, millis);
+        });
         logged.run();
-        applier.wake();
+        if (copy == null) {
+            applier.wake();
+        }
+    }
+
+    /** Has the appended records applied: a single small one on this thread if possible, and others by the applier thread. */
+    public void apply() {
+        Applier.Appended record = unapplied;
+        unapplied = null;
+        if (record != null) {
+            applier.applyImmediately(record);
+        }
     }
 
     /**
@@ -80,8 +101,10 @@ public final class ReplicaWalWriter {
         applier.wake();
     }
 
-    /** Discards the parts of an incomplete unit after the connection has closed. */
+    /** Discards the parts of an incomplete unit after the connection has closed, and leaves the rest to the applier. */
     public void drop() {
+        unapplied = null;
+        applier.wake();
         Keyspace keyspace = partsOf;
         partsOf = null;
         if (keyspace != null && keyspace == context.keyspace()) {

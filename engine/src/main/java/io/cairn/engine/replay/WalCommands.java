@@ -98,6 +98,12 @@ public final class WalCommands implements Closeable {
         return next();
     }
 
+    /** Like {@link #next(long)}, but returns null instead of reading more input. */
+    byte @Nullable [][] nextBuffered(long maxHeapBytes) {
+        decoder.failAbove(maxHeapBytes);
+        return decoder.next(buffer);
+    }
+
     /** Skips an AOF annotation line such as {@code #TS:1700000000}, and returns whether there was one. */
     public boolean skipAnnotation() throws IOException {
         if (!isMore() || buffer.get(buffer.position()) != '#') {

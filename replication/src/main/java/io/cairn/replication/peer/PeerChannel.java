@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 /**
  * A connection to another node. This interface hides the sockets from the replication code.
  *
- * <p>All methods must be called on the connection's thread, except {@link #execute} and {@link #close}, which any
- * thread may call.
+ * <p>All methods must be called on the connection's thread, except {@link #execute}, {@link #isCurrentThread},
+ * {@link #isLocal} and {@link #close}, which any thread may call.
  *
  * <p><i>Confined to the connection's thread.</i>
  */
@@ -35,6 +35,16 @@ public interface PeerChannel {
 
     /** Runs a task on the connection's thread; does nothing if that thread has terminated. */
     void execute(Runnable task);
+
+    /** Whether the caller runs on the connection's thread and may therefore use it without {@link #execute}. */
+    default boolean isCurrentThread() {
+        return false;
+    }
+
+    /** Whether the peer runs on this host. */
+    default boolean isLocal() {
+        return false;
+    }
 
     /** The peer's address, without the port. */
     String remoteHost();

@@ -4,6 +4,7 @@ import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.state.TypeUsage;
 import io.cairn.replication.peer.ApplyLag;
+import io.cairn.replication.peer.BriefWait;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.SyncProgress;
 import io.cairn.replication.quorum.Eligibility;
@@ -67,6 +68,8 @@ public final class ReplicaFeed {
     private volatile boolean isSentModuleValues; // in the snapshot
     private volatile @Nullable FeedQuorum quorum;
     private final AtomicBoolean wakePending = new AtomicBoolean();
+    private final BriefWait pumps = new BriefWait();
+    private volatile long pumpedTo; // the feed has sent the WAL up to here, or found the connection full
 
     private volatile State state = State.WAIT_SNAPSHOT;
     private volatile long acknowledged;
@@ -375,7 +378,34 @@ public final class ReplicaFeed {
         }
     }
 
+    /** Sends new data at once if the caller is the connection's thread. May be called from any thread. */
+    void sendIfOnThread() {
+        if (state == State.ONLINE && pumpedTo < wal.replicable() && peer.isCurrentThread()) {
+            pump();
+        }
+    }
+
+    /**
+     * Waits briefly until the connection's thread has sent new data to a replica on this host. For a remote replica the
+     * hand-off takes less time than the network hop by which the stream is ahead of a client. May be called from any
+     * thread.
+     */
+    void awaitSent() {
+        long target = wal.replicable();
+        if (state == State.ONLINE && pumpedTo < target && peer.isLocal() && !peer.isCurrentThread()) {
+            wake(); // after a sync, the caller may have been notified before this feed
+            pumps.await(() -> pumpedTo < target);
+        }
+    }
+
     private void pump() {
+        long target = wal.replicable();
+        sendAvailable();
+        pumpedTo = target;
+        pumps.endRound();
+    }
+
+    private void sendAvailable() {
         WalReader from = reader;
         if (from == null) {
             return;

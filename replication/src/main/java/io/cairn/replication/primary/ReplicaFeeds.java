@@ -538,6 +538,22 @@ public final class ReplicaFeeds {
         }
     }
 
+    /**
+     * Sends the committed writes to the replicas before an event loop answers the clients that made them.
+     *
+     * @param mayWait whether to wait briefly for feeds on other threads
+     */
+    public void sendBeforeReplies(boolean mayWait) {
+        if (feeds.isEmpty()) {
+            return;
+        }
+        // All of this thread's feeds come first, because another loop may be waiting for them.
+        feeds.forEach(ReplicaFeed::sendIfOnThread);
+        if (mayWait && engine.context().committed().required() == 0) { // otherwise the replies wait anyway
+            feeds.forEach(ReplicaFeed::awaitSent);
+        }
+    }
+
     // ---- acknowledgements
 
     void acknowledged() {

@@ -32,6 +32,11 @@ final class DirectStream implements LinkStream {
     }
 
     @Override
+    public void apply() {
+        // Everything has been applied on arrival.
+    }
+
+    @Override
     public void close() {
         // Incomplete input is discarded with this object.
     }

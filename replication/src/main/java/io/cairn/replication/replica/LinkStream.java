@@ -68,6 +68,9 @@ interface LinkStream {
     /** Flushes buffered commands, because no more input is available for now. */
     void settle();
 
+    /** Starts applying what {@link #settle} has flushed. It does not wait for slow commands. */
+    void apply();
+
     /** Discards any incomplete command or transaction after the connection was closed. */
     void close();
 }

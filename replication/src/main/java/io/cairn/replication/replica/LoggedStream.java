@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends the stream to the WAL as it arrives; the applier executes it later. Each record holds only complete units,
+ * Appends the stream to the WAL as it arrives; the applier executes it afterwards. Each record holds only complete units,
  * where a unit is a single command or a MULTI/EXEC transaction.
  *
  * <p>Units are batched into records of up to 1 MiB. A larger unit is written in parts, so no more than 1 MiB is ever
@@ -98,6 +98,11 @@ final class LoggedStream implements LinkStream {
     @Override
     public void settle() {
         append();
+    }
+
+    @Override
+    public void apply() {
+        writer.apply();
     }
 
     private void append() {

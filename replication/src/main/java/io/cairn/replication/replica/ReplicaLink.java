@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * transitions.
  *
  * <p>Complete commands and transactions are appended to the WAL verbatim as they arrive, at the primary's offsets, and
- * the {@link io.cairn.engine.replay.Applier} executes them asynchronously. The applied offset is acknowledged every
+ * the {@link io.cairn.engine.replay.Applier} executes them afterwards. The applied offset is acknowledged every
  * second and on request. Reading pauses while too much of the WAL is unapplied. During a full resync the old keyspace
  * stays unchanged until the snapshot is completely stored.
  *
@@ -468,7 +468,8 @@ public final class ReplicaLink {
         if (streaming != null) {
             guarded(() -> {
                 streaming.settle();
-                quorum.confirm();
+                quorum.confirm(); // first, because the primary's clients are waiting for it
+                streaming.apply();
                 backpressure.begin(channel);
             });
         }
@@ -773,7 +774,7 @@ public final class ReplicaLink {
         }
     }
 
-    /** Forwards events from the applier thread to the link thread. */
+    /** Forwards the applier's events to the link thread. */
     private final class Applied implements Applier.Listener {
         @Override
         public void acknowledgementWanted(long offset, boolean isSynced) {

@@ -17,6 +17,7 @@ import io.cairn.engine.rows.StoreFullException;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.wal.Region;
+import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -50,6 +51,7 @@ class ReplicaFeedTest {
         final StringBuilder sent = new StringBuilder();
         boolean writable;
         boolean closed;
+        boolean isCurrentThread;
         long streamBytes;
 
         void runUntil(BooleanSupplier reached) {
@@ -100,6 +102,16 @@ class ReplicaFeedTest {
             for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
                 task.run();
             }
+        }
+
+        @Override
+        public boolean isCurrentThread() {
+            return isCurrentThread;
+        }
+
+        @Override
+        public boolean isLocal() {
+            return true;
         }
 
         @Override
@@ -305,6 +317,36 @@ class ReplicaFeedTest {
             peer.runTasks();
             assertEquals(ReplicaFeed.State.CLOSED, feed.state());
             assertEquals(0, feeds.all().size());
+        }
+    }
+
+    @Test
+    void streamIsSentBeforeRepliesOnTheFeedsThreadAndWithinTheSyncPolicy() throws IOException {
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE)) {
+            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
+            Peer peer = new Peer();
+            peer.writable = true;
+            ReplicaFeed feed =
+                    feeds.accept(peer, ReplicaHello.NONE, engine.identity().id(), 1);
+            assertNotNull(feed);
+            write(engine, 1);
+            feeds.sendBeforeReplies(true); // gives up, because the thread of the feed does not run
+            assertEquals(0, peer.streamBytes);
+            peer.isCurrentThread = true;
+            feeds.sendBeforeReplies(false);
+            long first = engine.offset();
+            assertEquals(first, peer.streamBytes);
+
+            engine.wal().policy(SyncPolicy.ALWAYS);
+            write(engine, 1);
+            feeds.sendBeforeReplies(true);
+            assertEquals(engine.wal().durable(), peer.streamBytes);
+            engine.wal().sync();
+            feeds.sendBeforeReplies(true);
+            assertEquals(engine.offset(), peer.streamBytes);
+            peer.runTasks();
+            assertEquals(engine.offset(), peer.streamBytes);
+            feed.onClosed();
         }
     }
 

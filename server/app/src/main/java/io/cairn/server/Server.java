@@ -254,6 +254,7 @@ public final class Server implements AutoCloseable {
                 pause,
                 scheduler,
                 durability,
+                replication.order(),
                 sessions,
                 rules,
                 heapBudget);

@@ -168,7 +168,8 @@ class ArchitectureTest {
                     "engine.keyspace.batch",
                     "engine.keyspace.state",
                     "engine.resp",
-                    "engine.rows"),
+                    "engine.rows",
+                    "engine.types"),
             new Arrow(
                     "engine.directory",
                     "engine.entry",

@@ -209,6 +209,11 @@ public final class CommittableBatch extends CommandBatch {
         return isDirty() || events.size() > 0;
     }
 
+    /** Returns the number of keys that the batch has loaded for writing. */
+    public int loadedKeys() {
+        return metas.size();
+    }
+
     private boolean isDirty() {
         return log.size() > 0
                 || metas.anyChanged()

@@ -14,7 +14,9 @@ public enum Step {
     BEFORE_PUBLISH,
     /** The batch is committed, but no reply has been sent. */
     AFTER_PUBLISH,
-    /** A replica is about to apply part of its WAL. No lock is held. */
+    /** The link is about to apply a record itself. If the observer throws, the applier thread gets the record. */
+    BEFORE_IMMEDIATE_APPLY,
+    /** The applier thread is about to apply part of the WAL. It holds no lock of the keyspace. */
     BEFORE_APPLY,
     /** Rows are about to be flushed so that less of the WAL has to be replayed. */
     BEFORE_FLUSH,

@@ -1,5 +1,7 @@
 package io.cairn.server.command;
 
+import io.cairn.engine.types.ElementFetch;
+
 /**
  * The arguments of a command that are elements it looks up in the set, hash or sorted set at its only key: every
  * {@code step}-th argument from {@code first} to {@code last}.
@@ -10,6 +12,9 @@ package io.cairn.server.command;
  * <p><i>Immutable.</i>
  */
 public record ElementSpec(int first, int last, int step) {
+    /** Elements of one command beyond this number are not prefetched. */
+    private static final int MAX_PREFETCHED = 64;
+
     /** The single argument at {@code index}. */
     public static ElementSpec at(int index) {
         return new ElementSpec(index, index, 1);
@@ -23,5 +28,13 @@ public record ElementSpec(int first, int last, int step) {
     /** Every {@code step}-th argument from {@code index} on. */
     public static ElementSpec every(int step, int index) {
         return new ElementSpec(index, Integer.MAX_VALUE, step);
+    }
+
+    /** Adds the elements of a command, whose key is the argument at {@code key}, to a prefetch. */
+    public void prefetch(byte[][] args, int key, ElementFetch into) {
+        long end = Math.min(last, first + (long) MAX_PREFETCHED * step);
+        for (int at = first; at < args.length && at <= end; at += step) {
+            into.add(args[key], args[at]);
+        }
     }
 }

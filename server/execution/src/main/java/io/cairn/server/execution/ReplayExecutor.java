@@ -2,11 +2,14 @@ package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.DryRun;
+import io.cairn.engine.keyspace.batch.RowFetch;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.UnexecutableException;
+import io.cairn.engine.types.ElementFetch;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.command.ElementSpec;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.KeySpec;
 import io.cairn.server.session.Session;
@@ -84,7 +87,7 @@ public final class ReplayExecutor implements CommandExecutor {
             if (isWithoutEffect(args[0])) {
                 return;
             }
-            throw failed("unknown command or wrong number of arguments");
+            throw failed(batch, "unknown command or wrong number of arguments");
         }
         AppliedCommands operators = shown;
         long started = operators == null ? 0 : Stopwatch.nanos();
@@ -92,10 +95,10 @@ public final class ReplayExecutor implements CommandExecutor {
             Call call = new Call(batch, db, args, caller(entry, db));
             CommandRunner.call(entry.command(), call);
             if (call.waiting() != null) {
-                throw failed("the command would block");
+                throw failed(batch, "the command would block");
             }
         } catch (CommandException e) {
-            counters.streamErrors.increment();
+            countError(batch);
             throw new UnexecutableException(e.reply(), true);
         }
         if (operators != null) {
@@ -117,9 +120,16 @@ public final class ReplayExecutor implements CommandExecutor {
                 && WITHOUT_EFFECT.contains(new String(name, StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT));
     }
 
-    private UnexecutableException failed(String reason) {
-        counters.streamErrors.increment();
+    private UnexecutableException failed(CommandBatch batch, String reason) {
+        countError(batch);
         return new UnexecutableException(reason);
+    }
+
+    /** A command that fails on the link thread is repeated by the applier thread, and counted there. */
+    private void countError(CommandBatch batch) {
+        if (batch.mayWaitForDisk()) {
+            counters.streamErrors.increment();
+        }
     }
 
     @Override
@@ -132,6 +142,25 @@ public final class ReplayExecutor implements CommandExecutor {
     public @Nullable DryRun dryRun(int db, byte[][] args) {
         CommandTable.Entry entry = find(args);
         return entry == null ? null : DryRuns.of(entry, db, args);
+    }
+
+    @Override
+    public boolean prefetchKey(byte[][] args, RowFetch into) {
+        CommandTable.Entry entry = table.find(args);
+        if (entry == null || entry.onlyKey() <= 0 || entry.onlyKey() >= args.length) {
+            return false;
+        }
+        into.add(args[entry.onlyKey()], true);
+        return entry.elements() != null;
+    }
+
+    @Override
+    public void prefetchElements(byte[][] args, ElementFetch into) {
+        CommandTable.Entry entry = table.find(args);
+        ElementSpec named = entry == null ? null : entry.elements();
+        if (entry != null && named != null) {
+            named.prefetch(args, entry.onlyKey(), into);
+        }
     }
 
     @Override

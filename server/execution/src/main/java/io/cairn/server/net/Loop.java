@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>It runs the requests of each connection ({@link ClientRun}). Keys are not locked while sockets are read.
  *   <li>It commits them in one batch.
- *   <li>It sends the replies ({@link ReplyGate}) from each connection's {@link ReplyQueue}.
+ *   <li>It sends the writes to replicas ({@link ReplicationOrder}), and then the replies ({@link ReplyGate}) from each connection's {@link ReplyQueue}.
  *   <li>It submits commands that need the disk to the {@linkplain io.cairn.server.execution.Scheduler pool}. This comes
  *       last so that they see their connection's earlier writes.
  * </ol>
@@ -95,6 +95,7 @@ final class Loop {
     private final ReusableArrays arrays = new ReusableArrays();
     private final Traffic traffic;
     private boolean endScheduled;
+    private boolean hasWritten; // since replies were last sent
     private boolean isUnfinishedDue; // no unfinished connection ran in the last iteration
     private boolean isRunningReads; // the readers are running
     private int closings;
@@ -114,7 +115,7 @@ final class Loop {
         this.fullPushQueues = fullPushQueues;
         this.traffic = new Traffic(services.counters());
         this.replicaWait = new ReplicaWait(committed(), services.counters(), eventLoop);
-        this.gate = new ReplyGate(services.durability(), replicaWait, eventLoop);
+        this.gate = new ReplyGate(services.durability(), services.replicationOrder(), replicaWait, eventLoop);
         this.messages = new PushDelivery(this, gate, fullPushQueues);
         this.worker = services.worker(new CommittableBatch(services.context(), false));
         this.fetching = new RequestFetch(services.context());
@@ -444,6 +445,9 @@ final class Loop {
      * which run at least every other iteration. Reads that waited for the previous commit precede both.
      */
     private void runReady() {
+        if (!ready.isEmpty() && !worker.batch().isOpen()) {
+            services.replicationOrder().beforeRequests();
+        }
         turnCommands = 0;
         busyNanos = worker.busyNanos();
         try {
@@ -493,7 +497,8 @@ final class Loop {
         unsentBytes = 0;
         try {
             commit();
-            gate.endBatch();
+            gate.endBatch(hasWritten && ready.isEmpty() && unfinished.isEmpty());
+            hasWritten = false;
         } finally {
             endScheduled = wasScheduled;
         }
@@ -512,6 +517,7 @@ final class Loop {
     @Nullable
     StorageException commit() {
         uncommittedCommands = 0;
+        hasWritten |= worker.batch().isOpen() && worker.batch().hasEffects();
         StorageException failure = worker.commit();
         gate.reach(worker.takePosition());
         messages.hand(true);

@@ -30,6 +30,7 @@ public record LoopServices(
         Pause pause,
         Scheduler scheduler,
         Durability durability,
+        ReplicationOrder replicationOrder,
         Sessions sessions,
         Clients clients,
         HeapBudget heapBudget) {

@@ -70,6 +70,7 @@ final class ReplyGate {
     }
 
     private final Durability durability;
+    private final ReplicationOrder replicationOrder;
     private final ReplicaWait replicaWait;
     private final EventLoop eventLoop;
     private final List<ReplyQueue> first = new ArrayList<>();
@@ -80,7 +81,8 @@ final class ReplyGate {
     private boolean walFailed; // the WAL failed, and the waiting clients were disconnected
     private long position;
 
-    ReplyGate(Durability durability, ReplicaWait replicaWait, EventLoop eventLoop) {
+    ReplyGate(Durability durability, ReplicationOrder replicationOrder, ReplicaWait replicaWait, EventLoop eventLoop) {
+        this.replicationOrder = replicationOrder;
         this.replicaWait = replicaWait;
         this.durability = durability;
         this.eventLoop = eventLoop;
@@ -147,8 +149,15 @@ final class ReplyGate {
         queues.clear();
     }
 
-    /** Sends the output and resets the position, because the next batch may use a new WAL with lower positions. */
-    void endBatch() {
+    /**
+     * Sends the output and resets the position, because the next batch may use a new WAL with lower positions.
+     *
+     * @param isIdleAfterWrite whether the batch has written, and the loop has no further requests to run
+     */
+    void endBatch(boolean isIdleAfterWrite) {
+        if (!dirty.isEmpty()) {
+            replicationOrder.beforeReplies(isIdleAfterWrite && dirty.size() == 1 && durability.isReached(position));
+        }
         send();
         position = 0;
     }
@@ -164,6 +173,9 @@ final class ReplyGate {
         if (durableScheduled.compareAndSet(false, true)) {
             eventLoop.execute(() -> {
                 durableScheduled.set(false);
+                if (!held.isEmpty() && durability.isReached(held.peek().position())) {
+                    replicationOrder.beforeReplies(held.size() == 1);
+                }
                 while (!held.isEmpty() && durability.isReached(held.peek().position())) {
                     held.remove().send();
                 }

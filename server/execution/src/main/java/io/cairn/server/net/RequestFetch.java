@@ -25,9 +25,6 @@ final class RequestFetch {
         Iterable<ParsedRequest> ahead();
     }
 
-    /** Elements of one request beyond this number are not prefetched. */
-    private static final int MAX_ELEMENTS = 64;
-
     /** No more requests than this run in one iteration. */
     private static final int MAX_REQUESTS = Loop.MAX_COMMANDS_PER_TURN;
 
@@ -84,13 +81,8 @@ final class RequestFetch {
             requests--;
             CommandTable.Entry entry = request.entry();
             ElementSpec named = entry == null ? null : entry.elements();
-            if (entry == null || named == null) {
-                continue;
-            }
-            byte[][] args = request.args();
-            long last = Math.min(named.last(), named.first() + (long) MAX_ELEMENTS * named.step());
-            for (int at = named.first(); at < args.length && at <= last; at += named.step()) {
-                elements.add(args[entry.onlyKey()], args[at]);
+            if (entry != null && named != null) {
+                named.prefetch(request.args(), entry.onlyKey(), elements);
             }
         }
     }

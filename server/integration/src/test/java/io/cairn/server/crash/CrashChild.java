@@ -3,6 +3,7 @@ package io.cairn.server.crash;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.Server;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
@@ -81,6 +82,9 @@ final class CrashChild {
         Way way = Way.valueOf(System.getProperty("crash.way"));
         AtomicLong left = new AtomicLong(Long.getLong("crash.passage", 1));
         return step -> {
+            if (step == Step.BEFORE_IMMEDIATE_APPLY && last == Step.BEFORE_APPLY) {
+                throw WouldBlockException.INSTANCE; // only the applier thread reaches that step
+            }
             if (step == last && left.decrementAndGet() == 0) {
                 switch (way) {
                     case HALT -> Runtime.getRuntime().halt(HALTED);

@@ -37,6 +37,7 @@ import io.cairn.server.net.LoopServices;
 import io.cairn.server.net.Network;
 import io.cairn.server.net.NetworkOptions;
 import io.cairn.server.net.OutputLimit;
+import io.cairn.server.net.ReplicationOrder;
 import io.cairn.server.net.Transport;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Sessions;
@@ -466,6 +467,7 @@ final class FailedCommitIT {
                     pause,
                     scheduler,
                     durability,
+                    ReplicationOrder.NONE,
                     new Sessions(),
                     open,
                     new HeapBudget(1 << 20, new HeapBudget.Rows() {}));

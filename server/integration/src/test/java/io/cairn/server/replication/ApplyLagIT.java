@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
@@ -22,6 +23,8 @@ class ApplyLagIT {
     private void beforeStep(Step step) {
         if (step == Step.BEFORE_APPLY) {
             gate.get().join();
+        } else if (step == Step.BEFORE_IMMEDIATE_APPLY && !gate.get().isDone()) {
+            throw WouldBlockException.INSTANCE;
         }
     }
 

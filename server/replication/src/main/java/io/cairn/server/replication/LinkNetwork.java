@@ -11,6 +11,7 @@ import io.cairn.wal.Threads;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
@@ -18,7 +19,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import java.net.InetSocketAddress;
@@ -48,6 +48,7 @@ final class LinkNetwork implements Connector, AutoCloseable {
     private final Counters counters;
     private final SourceAddress source;
     private final Tls tls;
+    private volatile @Nullable LinkSocket socket; // of the open connection
 
     /**
      * @param sessions lists the primary as a client while it is connected
@@ -70,7 +71,7 @@ final class LinkNetwork implements Connector, AutoCloseable {
         InetSocketAddress target = new InetSocketAddress(host, port);
         new Bootstrap()
                 .group(group)
-                .channel(NioSocketChannel.class)
+                .channelFactory((ChannelFactory<LinkSocket>) LinkSocket::new)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true)
@@ -95,6 +96,14 @@ final class LinkNetwork implements Connector, AutoCloseable {
                 });
     }
 
+    /** Waits briefly until the link has processed the input that has arrived; see {@link LinkSocket}. */
+    void awaitInput() {
+        LinkSocket open = socket;
+        if (open != null) {
+            open.awaitInput();
+        }
+    }
+
     private final class Input extends ChannelInboundHandlerAdapter {
         private final Events events;
         private @Nullable Session session;
@@ -112,6 +121,7 @@ final class LinkNetwork implements Connector, AutoCloseable {
                     text(ctx.channel().localAddress()),
                     counters.clock.monotonicMillis());
             session = primary;
+            socket = (LinkSocket) ctx.channel();
             sessions.add(primary);
             events.connected(new SocketPeer(ctx.channel(), bytes -> {
                 counters.netOutputBytes.add(bytes);
@@ -136,11 +146,18 @@ final class LinkNetwork implements Connector, AutoCloseable {
 
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {
-            events.settled();
+            try {
+                events.settled();
+            } finally {
+                ((LinkSocket) ctx.channel()).processed();
+            }
         }
 
         @Override
         public void channelInactive(ChannelHandlerContext ctx) {
+            if (ctx.channel().equals(socket)) {
+                socket = null;
+            }
             if (session != null) {
                 sessions.remove(session);
             }

@@ -22,6 +22,7 @@ import io.cairn.server.config.EngineSettings;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.execution.Pause;
 import io.cairn.server.info.InfoSection;
+import io.cairn.server.net.ReplicationOrder;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.persistence.DumpFile;
 import io.cairn.server.pubsub.Broker;
@@ -282,6 +283,21 @@ public final class ReplicationService implements AutoCloseable {
     /** Returns the replication fields of the Stats section of INFO. */
     public InfoSection counters() {
         return new ReplicationInfo(engine, replication, failover, configuration).counters();
+    }
+
+    /** Returns what the event loops call to put the replication stream ahead of their clients. */
+    public ReplicationOrder order() {
+        return new ReplicationOrder() {
+            @Override
+            public void beforeRequests() {
+                network.awaitInput();
+            }
+
+            @Override
+            public void beforeReplies(boolean mayWait) {
+                replication.feeds().sendBeforeReplies(mayWait);
+            }
+        };
     }
 
     /** Returns the wait for replicas that precedes a graceful shutdown. */

@@ -43,6 +43,7 @@ final class SocketPeer implements PeerChannel {
 
     private final Channel channel;
     private final boolean isSecure;
+    private final boolean isLocal;
     private final LongConsumer sentBytes;
     private Runnable onWritable = () -> {};
     private long inFlightBytes;
@@ -56,6 +57,10 @@ final class SocketPeer implements PeerChannel {
         this.channel = channel;
         this.sentBytes = sentBytes;
         this.isSecure = Tls.isOn(channel);
+        this.isLocal = channel.remoteAddress() instanceof InetSocketAddress remote
+                && channel.localAddress() instanceof InetSocketAddress local
+                && (remote.getAddress().isLoopbackAddress()
+                        || remote.getAddress().equals(local.getAddress()));
     }
 
     /** Sets the listener that is called on the event loop when the connection becomes writable again. */
@@ -147,6 +152,16 @@ final class SocketPeer implements PeerChannel {
         } catch (RejectedExecutionException e) {
             LOG.debug("event loop has stopped, task dropped", e);
         }
+    }
+
+    @Override
+    public boolean isCurrentThread() {
+        return channel.eventLoop().inEventLoop();
+    }
+
+    @Override
+    public boolean isLocal() {
+        return isLocal;
     }
 
     @Override

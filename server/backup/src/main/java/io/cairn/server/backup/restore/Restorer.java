@@ -8,6 +8,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.engine.replay.CommandApplier;
+import io.cairn.engine.replay.CommandLookahead;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.replay.WalCommands;
 import io.cairn.engine.resp.ProtocolException;
@@ -215,9 +216,10 @@ public final class Restorer {
         CommandApplier applier = applier(restore, from, state.streamDb());
         long now = 0;
         ArchivedLog log = new ArchivedLog(plan.parts(), from, plan.position());
-        try (WalCommands commands = new WalCommands(log)) {
-            applier.prefetchFrom(commands::upcoming);
-            for (byte[][] args = commands.next(); args != null; args = commands.next()) {
+        try (WalCommands reader = new WalCommands(log)) {
+            CommandLookahead commands = applier.lookAhead(reader);
+            byte[][] args;
+            while ((args = commands.next(applier.db(), Long.MAX_VALUE)) != null) {
                 now = log.millisAt(commands.position());
                 applier.take(args, commands.position(), now);
                 collect(restore, plan, commands.position());

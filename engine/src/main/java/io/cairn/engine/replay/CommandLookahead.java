@@ -1,0 +1,115 @@
+package io.cairn.engine.replay;
+
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.RowFetch;
+import io.cairn.engine.resp.ProtocolException;
+import io.cairn.engine.types.ElementFetch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decodes the commands of a log in groups, and prefetches the cached rows of each group into the CPU caches. The cache
+ * misses of a group overlap, whereas commands that run one by one spend most of their time waiting for main memory.
+ *
+ * <p>The caller sees what {@link WalCommands} would return: invalid bytes are reported only after the commands before
+ * them. A group never extends beyond the reader's buffer, which bounds its heap.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+public final class CommandLookahead {
+    private static final int GROUP_COMMANDS = 64;
+
+    private record Decoded(byte[][] args, long end) {}
+
+    private final WalCommands commands;
+    private final EngineContext context;
+    private final CommandExecutor executor;
+    private final RowFetch keys;
+    private final ElementFetch elements;
+    private final Queue<Decoded> group = new ArrayDeque<>(GROUP_COMMANDS);
+    private @Nullable ProtocolException failure; // follows the group
+    private long position;
+
+    /** Creates a reader that consumes {@code commands}, which the caller still has to close. */
+    CommandLookahead(WalCommands commands, EngineContext context, CommandExecutor executor) {
+        this.commands = commands;
+        this.context = context;
+        this.executor = executor;
+        this.keys = new RowFetch(context);
+        this.elements = new ElementFetch(context);
+        this.position = commands.position();
+    }
+
+    /** Returns the position after the last command that was returned. */
+    public long position() {
+        return position;
+    }
+
+    /** Returns the buffered bytes after the last command that was returned, which the caller must not modify. */
+    ByteBuffer upcoming() {
+        ByteBuffer rest = commands.upcoming();
+        return rest.duplicate().position(rest.position() - (int) (commands.position() - position));
+    }
+
+    /**
+     * Returns the next command, or null at the end of the log.
+     *
+     * @param db the database that the stream has selected
+     * @throws io.cairn.engine.resp.RequestTooLargeException if the command takes more heap than {@code maxHeapBytes}
+     * @throws ProtocolException if the bytes are not a valid command
+     */
+    public byte @Nullable [][] next(int db, long maxHeapBytes) throws IOException {
+        if (group.isEmpty()) {
+            decodeGroup(maxHeapBytes);
+            prefetch(db);
+        }
+        Decoded next = group.poll();
+        if (next == null) {
+            return null;
+        }
+        position = next.end();
+        return next.args();
+    }
+
+    private void decodeGroup(long maxHeapBytes) throws IOException {
+        if (failure != null) {
+            throw failure;
+        }
+        byte[][] args = commands.next(maxHeapBytes);
+        try {
+            while (args != null) {
+                group.add(new Decoded(args, commands.position()));
+                // The applier selects the next database before another group is prefetched.
+                boolean isLast = group.size() == GROUP_COMMANDS || ControlCommand.of(args) == ControlCommand.SELECT;
+                args = isLast ? null : commands.nextBuffered(maxHeapBytes);
+            }
+        } catch (ProtocolException e) {
+            failure = e;
+        }
+    }
+
+    /** Prefetches keys before elements, because a key's row locates its elements. */
+    private void prefetch(int db) {
+        if (group.size() < 2 || db >= context.keyspace().state().databases()) {
+            return;
+        }
+        boolean anyElements = false;
+        keys.begin(db);
+        for (Decoded command : group) {
+            anyElements |= command.args().length > 1 && executor.prefetchKey(command.args(), keys);
+        }
+        keys.run();
+        if (anyElements) {
+            elements.begin(db);
+            for (Decoded command : group) {
+                if (command.args().length > 1) {
+                    executor.prefetchElements(command.args(), elements);
+                }
+            }
+            elements.run();
+        }
+    }
+}
