@@ -25,6 +25,11 @@ enum Kind {
     }
 
     ServerProcess server(Path directory, String... directives) throws IOException {
+        return server("redis-server", directory, directives);
+    }
+
+    /** Prepares a server, with the given program if it is Redis. */
+    ServerProcess server(String redis, Path directory, String... directives) throws IOException {
         String name = directory.getFileName().toString();
         int port = ServerProcess.freePort();
         if (this == CAIRN) {
@@ -32,7 +37,7 @@ enum Kind {
         }
         List<String> all = new ArrayList<>(List.of("--save", "", "--repl-diskless-sync-delay", "0"));
         Collections.addAll(all, directives);
-        return ServerProcess.redis(name, directory, port, all.toArray(String[]::new));
+        return ServerProcess.peer(name, redis, directory, port, all.toArray(String[]::new));
     }
 
     /** The server types of a primary and its replica. */

@@ -5,6 +5,7 @@ import static io.cairn.bench.recovery.ReplicationPair.text;
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.bench.load.KeyLoader;
+import io.cairn.bench.process.Program;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.Signal;
@@ -23,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -30,8 +32,8 @@ import picocli.CommandLine.Spec;
 import redis.clients.jedis.Jedis;
 
 /**
- * {@code cairn-bench partial}: how fast a disconnected replica catches up, and how much memory stalled replicas cost
- * the primary.
+ * {@code cairn-bench partial}: how fast a replica catches up, how fresh it is when idle, and how much memory stalled
+ * replicas cost the primary.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -39,7 +41,8 @@ import redis.clients.jedis.Jedis;
         name = "partial",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Times partial resyncs, and measures the primary's memory while its replicas are stopped.")
+        description =
+                "Times partial resyncs, counts stale reads, and measures the primary's memory while its replicas are stopped.")
 public final class PartialSyncCommand implements Callable<Integer> {
     private static final String AWAY = "away:";
     /** Fixes the heap size. A growing heap or cache would hide the cost of the replicas. */
@@ -61,10 +64,32 @@ public final class PartialSyncCommand implements Callable<Integer> {
             description = "Primary and replica. Default: ${DEFAULT-VALUE}")
     private List<String> pairs = List.of();
 
+    @Option(names = "--peer", description = "The Redis of cairn-peers, such as redis-8.6. Default: the one on the PATH")
+    private @Nullable String peer;
+
+    @Option(
+            names = "--workloads",
+            split = ",",
+            defaultValue = "SET,HSET,ZADD",
+            description = "Writes to hot data that a suspended replica misses. Default: ${DEFAULT-VALUE}")
+    private List<ApplyRates.Workload> workloads = List.of();
+
+    @Option(
+            names = "--keys",
+            defaultValue = "1000000",
+            description = "Hot keys or members; 0 skips these workloads. Default: ${DEFAULT-VALUE}")
+    private int keys;
+
+    @Option(
+            names = "--reads",
+            defaultValue = "10000",
+            description = "Reads after a write, per round; 0 skips them. Default: ${DEFAULT-VALUE}")
+    private int reads;
+
     @Option(
             names = "--megabytes",
             defaultValue = "300",
-            description = "Data written while the replica is disconnected. Default: ${DEFAULT-VALUE}")
+            description = "Data written while the replica is disconnected; 0 skips that. Default: ${DEFAULT-VALUE}")
     private int megabytes;
 
     @Option(names = "--size", defaultValue = "1000", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
@@ -76,33 +101,45 @@ public final class PartialSyncCommand implements Callable<Integer> {
     @Option(
             names = "--stopped",
             defaultValue = "8",
-            description = "Replicas that are stopped in the second part; 0 skips it. Default: ${DEFAULT-VALUE}")
+            description = "Replicas that are stopped to measure memory; 0 skips it. Default: ${DEFAULT-VALUE}")
     private int stopped;
 
     @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
     private final ProgressOutput progress = ProgressOutput.standard();
+    private String redis = "redis-server";
 
     private record Return(double shippedSeconds, double seconds, long bytes, boolean partial) {}
 
     private record Growth(
             String primary, long warmKilobytes, long readKilobytes, long stoppedKilobytes, long stillConnected) {}
 
-    /** Runs both parts. The exit status is 1 if a replica of Cairn needed a full resync. */
+    /** Runs all parts. The exit status is 1 if a replica of Cairn needed a full resync. */
     @Override
     public Integer call() throws IOException, InterruptedException {
         Map<String, List<Return>> returns = new LinkedHashMap<>();
         List<Growth> growths = new ArrayList<>();
+        redis = peer == null ? redis : Program.peer(peer);
+        ApplyRates rates = new ApplyRates(keys, rounds, progress);
+        StaleReads stale = new StaleReads(reads, rounds);
         try (Scratch scratch = Scratch.create()) {
             for (String text : pairs) {
                 Pair pair = Pair.of(text);
-                cut(pair, scratch, returns.computeIfAbsent(pair + ", link cut", name -> new ArrayList<>()));
-                if (pair.replica() == Kind.CAIRN) {
-                    kill(pair, scratch, returns.computeIfAbsent(pair + ", killed", name -> new ArrayList<>()));
+                if (reads > 0) {
+                    withPair(pair, scratch, link -> stale.measure(pair.toString(), link));
+                }
+                for (ApplyRates.Workload workload : keys > 0 ? workloads : List.<ApplyRates.Workload>of()) {
+                    withPair(pair, scratch, link -> rates.measure(pair.toString(), link, workload));
+                }
+                if (megabytes > 0) {
+                    withPair(pair, scratch, link -> returns.put(pair + ", link cut", cut(pair, link)));
+                }
+                if (megabytes > 0 && pair.replica() == Kind.CAIRN) {
+                    withPair(pair, scratch, link -> returns.put(pair + ", killed", kill(pair, link)));
                 }
             }
-            if (stopped > 0) {
+            if (stopped > 0 && megabytes > 0) {
                 for (Kind kind : pairs.stream()
                         .map(text -> Pair.of(text).primary())
                         .distinct()
@@ -111,7 +148,17 @@ public final class PartialSyncCommand implements Callable<Integer> {
                 }
             }
         }
-        report(returns, growths);
+        Report report = new Report("Cairn: partial resync of a reconnecting replica").fact("rounds", rounds);
+        if (keys > 0) {
+            rates.addTo(report);
+        }
+        if (reads > 0) {
+            stale.addTo(report);
+        }
+        if (megabytes > 0) {
+            addTo(report, returns, growths);
+        }
+        report.publish(out, spec.commandLine().getOut());
         boolean full = returns.entrySet().stream()
                 .filter(entry -> entry.getKey().startsWith("cairn"))
                 .flatMap(entry -> entry.getValue().stream())
@@ -119,38 +166,45 @@ public final class PartialSyncCommand implements Callable<Integer> {
         return full ? 1 : 0;
     }
 
-    /** Suspends the replica and closes its connection on the primary. When resumed, the replica reconnects. */
-    private void cut(Pair pair, Scratch scratch, List<Return> found) throws IOException, InterruptedException {
+    private interface Part {
+        void run(ReplicationPair link) throws IOException, InterruptedException;
+    }
+
+    /** Runs a part on a new pair of servers. */
+    private void withPair(Pair pair, Scratch scratch, Part part) throws IOException, InterruptedException {
         try (ServerProcess primary = primary(pair.primary(), scratch);
                 ServerProcess replica = pair.replica()
-                        .server(scratch.directory("cut-" + pair.replica().text()))) {
-            ReplicationPair link = connect(primary, replica);
-            for (int round = 1; round <= rounds; round++) {
-                Signal.STOP.send(replica);
-                try (Jedis jedis = primary.client()) {
-                    jedis.sendCommand(() -> ascii("CLIENT"), "KILL", "TYPE", "replica");
-                }
-                found.add(comeBack(link, pair + ", link cut", round, () -> Signal.CONTINUE.send(replica)));
-            }
+                        .server(redis, scratch.directory(pair.replica().text() + "-replica"))) {
+            part.run(connect(primary, replica));
         }
         clear(scratch);
     }
 
-    /** Kills and restarts the replica. Timing starts when it responds again. */
-    private void kill(Pair pair, Scratch scratch, List<Return> found) throws IOException, InterruptedException {
-        try (ServerProcess primary = primary(pair.primary(), scratch);
-                ServerProcess replica = pair.replica()
-                        .server(scratch.directory("kill-" + pair.replica().text()))) {
-            ReplicationPair link = connect(primary, replica);
-            for (int round = 1; round <= rounds; round++) {
-                replica.kill();
-                found.add(comeBack(link, pair + ", killed", round, () -> {
-                    // Without this option it would start as a primary.
-                    replica.start("--replicaof", "127.0.0.1 " + link.primary().port());
-                }));
+    /** Suspends the replica and closes its connection on the primary. When resumed, the replica reconnects. */
+    private List<Return> cut(Pair pair, ReplicationPair link) throws IOException, InterruptedException {
+        List<Return> found = new ArrayList<>();
+        for (int round = 1; round <= rounds; round++) {
+            Signal.STOP.send(link.replica());
+            try (Jedis jedis = link.primary().client()) {
+                jedis.sendCommand(() -> ascii("CLIENT"), "KILL", "TYPE", "replica");
             }
+            found.add(comeBack(link, pair + ", link cut", round, () -> Signal.CONTINUE.send(link.replica())));
         }
-        clear(scratch);
+        return found;
+    }
+
+    /** Kills and restarts the replica. */
+    private List<Return> kill(Pair pair, ReplicationPair link) throws IOException, InterruptedException {
+        List<Return> found = new ArrayList<>();
+        for (int round = 1; round <= rounds; round++) {
+            link.replica().kill();
+            found.add(comeBack(link, pair + ", killed", round, () -> {
+                // Without this option it would start as a primary.
+                link.replica()
+                        .start("--replicaof", "127.0.0.1 " + link.primary().port());
+            }));
+        }
+        return found;
     }
 
     private interface Step {
@@ -161,11 +215,12 @@ public final class PartialSyncCommand implements Callable<Integer> {
             throws IOException, InterruptedException {
         progress.status("writing " + megabytes + " MB for " + what);
         write(link.primary());
+        ApplyRates.awaitQuiet(link.primary());
         long partialsBefore = link.partials();
         long sentBefore = link.sentBytes();
         progress.status("waiting for the replica: " + what);
-        back.run();
         long started = System.nanoTime();
+        back.run();
         link.awaitShipped();
         double shipped = secondsSince(started);
         link.awaitSameOffset();
@@ -191,7 +246,7 @@ public final class PartialSyncCommand implements Callable<Integer> {
         try (ServerProcess primary = fresh(kind, scratch).environment("CAIRN_JAVA_OPTS", WHOLE_HEAP)) {
             primary.start(kind == Kind.CAIRN ? SMALL_CACHES : new String[0]);
             for (int i = 0; i < stopped; i++) {
-                ServerProcess replica = Kind.REDIS.server(scratch.directory("stopped-" + i));
+                ServerProcess replica = Kind.REDIS.server(redis, scratch.directory("stopped-" + i));
                 replicas.add(replica);
                 progress.status("connecting replica " + (i + 1) + " of " + stopped);
                 connect(primary, replica);
@@ -240,7 +295,12 @@ public final class PartialSyncCommand implements Callable<Integer> {
 
     /** Prepares a primary without starting it. Redis gets a backlog large enough for the written data. */
     private ServerProcess fresh(Kind kind, Scratch scratch) throws IOException {
-        return kind.server(scratch.directory(kind.text() + "-primary"), "--repl-backlog-size", (2L * megabytes) + "mb");
+        return kind.server(
+                redis, scratch.directory(kind.text() + "-primary"), "--repl-backlog-size", backlogMegabytes() + "mb");
+    }
+
+    private long backlogMegabytes() {
+        return Math.max(1, Math.max(2L * megabytes, keys / 5000));
     }
 
     private static ReplicationPair connect(ServerProcess primary, ServerProcess replica)
@@ -266,17 +326,15 @@ public final class PartialSyncCommand implements Callable<Integer> {
         Files.createDirectories(scratch.path());
     }
 
-    private void report(Map<String, List<Return>> returns, List<Growth> growths) throws IOException {
-        Report report = new Report("Cairn: partial resync of a reconnecting replica")
-                .fact("written while disconnected", text("%d MB in values of %d bytes", megabytes, size))
-                .fact("rounds", rounds)
-                .note("Time runs until the replica has received (shipped; for Cairn, written to its WAL) and executed"
-                        + " (applied) the primary's offset at reconnect. After a kill, it starts when the replica"
-                        + " responds again.")
+    private void addTo(Report report, Map<String, List<Return>> returns, List<Growth> growths) {
+        report.fact("written while disconnected", text("%d MB in values of %d bytes", megabytes, size))
+                .note(
+                        "Time runs until the replica has received (shipped; for Cairn, written to its WAL) and executed"
+                                + " (applied) the primary's offset at reconnect. After a kill, it includes the start of the process.")
                 .note(text(
                         "A Redis primary has an in-memory repl-backlog-size of %d MB, because the default of 1 MB would"
                                 + " force a full resync. Cairn uses its defaults.",
-                        2 * megabytes));
+                        backlogMegabytes()));
         ResultTable table = new ResultTable(
                 "Catch-up",
                 "primary -> replica",
@@ -319,7 +377,6 @@ public final class PartialSyncCommand implements Callable<Integer> {
         if (!growths.isEmpty()) {
             growthTable(report, growths);
         }
-        report.publish(out, spec.commandLine().getOut());
     }
 
     private void growthTable(Report report, List<Growth> growths) {

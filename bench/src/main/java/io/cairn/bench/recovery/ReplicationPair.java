@@ -14,7 +14,7 @@ import redis.clients.jedis.Jedis;
  */
 public record ReplicationPair(ServerProcess primary, ServerProcess replica) {
     private static final long TIMEOUT_NANOS = 3_600_000_000_000L;
-    private static final long POLL_MILLIS = 5;
+    private static final long POLL_MILLIS = 10;
 
     /** Starts replication. */
     public void attach() {
@@ -36,13 +36,13 @@ public record ReplicationPair(ServerProcess primary, ServerProcess replica) {
     /** Waits until the replica has received, but not necessarily applied, the primary's current offset. */
     void awaitShipped() throws IOException, InterruptedException {
         long offset = number(primary, "replication", "master_repl_offset");
-        await("offset " + offset, () -> up() && number(replica, "replication", "slave_read_repl_offset") >= offset);
+        await("offset " + offset, () -> number(replica, "replication", "slave_read_repl_offset") >= offset && up());
     }
 
     /** Waits until the replica has applied the primary's current offset. */
     public void awaitSameOffset() throws IOException, InterruptedException {
         long offset = number(primary, "replication", "master_repl_offset");
-        await("offset " + offset, () -> up() && number(replica, "replication", "slave_repl_offset") >= offset);
+        await("offset " + offset, () -> number(replica, "replication", "slave_repl_offset") >= offset && up());
     }
 
     /** Returns the number of partial resyncs that the primary has accepted. */
@@ -76,7 +76,8 @@ public record ReplicationPair(ServerProcess primary, ServerProcess replica) {
                 throw new IOException("no " + what + " between " + primary.name() + " and " + replica.name() + ", see "
                         + primary.log() + " and " + replica.log());
             }
-            Thread.sleep(POLL_MILLIS);
+            // Polling takes CPU time from the servers, so it slows down as far as an error of 2 % allows.
+            Thread.sleep(Math.max(POLL_MILLIS, (System.nanoTime() - started) / 50_000_000));
         }
     }
 

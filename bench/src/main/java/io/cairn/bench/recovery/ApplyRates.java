@@ -1,0 +1,173 @@
+package io.cairn.bench.recovery;
+
+import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
+import static io.cairn.bench.recovery.ReplicationPair.text;
+
+import io.cairn.bench.load.KeyLoader;
+import io.cairn.bench.load.RedisBenchmark;
+import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.Signal;
+import io.cairn.bench.process.Usage;
+import io.cairn.bench.report.ProgressOutput;
+import io.cairn.bench.report.Report;
+import io.cairn.bench.report.ResultTable;
+import io.cairn.bench.report.Spread;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.Pipeline;
+
+/**
+ * The part of {@code cairn-bench partial} that measures how fast a suspended replica applies the writes to hot data that
+ * it has missed, beside the rate at which its primary has accepted them.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+final class ApplyRates {
+    private static final String RANDOM = "__rand_int__";
+    private static final int CLIENTS = 50;
+    private static final int PIPELINE = 16;
+    private static final int FILL_PIPELINE = 10_000;
+    private static final int QUIET_MILLIS = 100;
+    private static final int QUIET_CHECKS_MAX = 30;
+
+    /** A write to random keys or members. */
+    enum Workload {
+        SET(1, "SET", "key:" + RANDOM, "x".repeat(100)),
+        HSET(1, "HSET", "hash:" + RANDOM, "field", RANDOM),
+        ZADD(2, "ZADD", "zset", RANDOM, "member:" + RANDOM);
+
+        private final int keysPerRequest; // a slow workload has shorter rounds
+        private final String request;
+
+        Workload(int keysPerRequest, String... words) {
+            this.keysPerRequest = keysPerRequest;
+            this.request = String.join(" ", words);
+        }
+
+        private List<String> words() {
+            return List.of(request.split(" "));
+        }
+    }
+
+    private record Round(double primaryRate, double replicaRate, double cpuMicros, double applierMicros) {}
+
+    private final int keys;
+    private final int rounds;
+    private final ProgressOutput progress;
+    private final ResultTable table = new ResultTable(
+            "Missed writes to hot data",
+            "primary -> replica",
+            "workload",
+            "primary, per s",
+            "replica, per s",
+            "min",
+            "max",
+            "replica / primary",
+            "CPU us",
+            "applier us");
+
+    ApplyRates(int keys, int rounds, ProgressOutput progress) {
+        this.keys = keys;
+        this.rounds = rounds;
+        this.progress = progress;
+    }
+
+    /** Measures one workload on a pair that is empty and in sync. */
+    void measure(String name, ReplicationPair link, Workload workload) throws IOException, InterruptedException {
+        progress.status("filling " + name + " for " + workload);
+        fill(link.primary(), workload);
+        link.awaitSameOffset();
+        List<Round> found = new ArrayList<>();
+        for (int number = 1; number <= rounds; number++) {
+            Round round = round(link, workload);
+            found.add(round);
+            progress.line(text(
+                    "round %d/%d  %-16s %-4s primary %,.0f/s, replica %,.0f/s, %.2f us of CPU time per command",
+                    number, rounds, name, workload, round.primaryRate(), round.replicaRate(), round.cpuMicros()));
+        }
+        link.awaitSameKeys();
+        Spread rate = spread(found, Round::replicaRate);
+        double applier = spread(found, Round::applierMicros).median();
+        table.row(
+                name,
+                workload.name(),
+                text("%,.0f", spread(found, Round::primaryRate).median()),
+                text("%,.0f", rate.median()),
+                text("%,.0f", rate.min()),
+                text("%,.0f", rate.max()),
+                text(
+                        "%.2f",
+                        spread(found, each -> each.replicaRate() / each.primaryRate())
+                                .median()),
+                text("%.2f", spread(found, Round::cpuMicros).median()),
+                applier > 0 ? text("%.2f", applier) : "");
+    }
+
+    private static Spread spread(List<Round> found, ToDoubleFunction<Round> figure) {
+        return Spread.of(found.stream().map(figure::applyAsDouble).toList());
+    }
+
+    private void fill(ServerProcess primary, Workload workload) {
+        List<String> words = workload.words();
+        byte[] command = words.get(0).getBytes(StandardCharsets.US_ASCII);
+        try (Jedis jedis = primary.client();
+                Pipeline pipeline = jedis.pipelined()) {
+            for (int key = 0; key < keys; key++) {
+                String[] args = new String[words.size() - 1];
+                for (int i = 0; i < args.length; i++) {
+                    args[i] = words.get(i + 1).replace(RANDOM, KeyLoader.name("", key));
+                }
+                pipeline.sendCommand(() -> command, args);
+                if (key % FILL_PIPELINE == 0) {
+                    pipeline.sync();
+                }
+            }
+        }
+    }
+
+    private Round round(ReplicationPair link, Workload workload) throws IOException, InterruptedException {
+        ServerProcess replica = link.replica();
+        int requests = Math.max(CLIENTS * PIPELINE, keys / workload.keysPerRequest);
+        awaitQuiet(replica);
+        Signal.STOP.send(replica);
+        double primaryRate = new RedisBenchmark(requests, CLIENTS, keys, 1)
+                .run("127.0.0.1", link.primary().port(), workload.words(), keys, PIPELINE, progress::status)
+                .requestsPerSecond();
+        awaitQuiet(link.primary());
+        long cpuBefore = replica.cpuNanos();
+        long applierBefore = Usage.threadCpuNanos(replica.pid(), "applier");
+        long started = System.nanoTime();
+        Signal.CONTINUE.send(replica);
+        link.awaitSameOffset();
+        return new Round(
+                primaryRate,
+                requests / secondsSince(started),
+                (replica.cpuNanos() - cpuBefore) / 1e3 / requests,
+                (Usage.threadCpuNanos(replica.pid(), "applier") - applierBefore) / 1e3 / requests);
+    }
+
+    /** Waits a few seconds at most for the background work of a server, which shares the CPUs with the other one. */
+    static void awaitQuiet(ServerProcess server) throws InterruptedException {
+        for (int check = 0; check < QUIET_CHECKS_MAX; check++) {
+            long before = server.cpuNanos();
+            Thread.sleep(QUIET_MILLIS);
+            if (server.cpuNanos() - before < QUIET_MILLIS * 1_000_000L / 5) {
+                return;
+            }
+        }
+    }
+
+    void addTo(Report report) {
+        report.table(table)
+                .note(text(
+                        "Hot data is %,d keys, or members of one key. %d clients write with a pipeline of %d while the"
+                                + " replica is suspended. Each server gets up to three seconds for its background work"
+                                + " before the other is timed. CPU time is per command, for the whole replica and for"
+                                + " its applier thread.",
+                        keys, CLIENTS, PIPELINE));
+    }
+}
