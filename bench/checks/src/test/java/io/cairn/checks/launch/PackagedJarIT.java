@@ -178,6 +178,7 @@ class PackagedJarIT {
         Set<String> groups = matches("(?m)^ +([\\w.-]+):[\\w.-]+:jar:", entry("META-INF/licenses/libraries.txt"));
         assertTrue(groups.contains("org.rocksdb"), groups.toString());
         assertEquals(groups, entries("META-INF/licenses/([\\w.-]+)/.*(LICENSE|NOTICE).*"), "licence texts");
+        assertTrue(entry("META-INF/licenses/io.netty/apr/NOTICE.txt").startsWith("Apache Portable Runtime"));
         String copyright = Files.readString(Shell.ROOT.resolve("packaging/debian/copyright"));
         assertEquals(groups, matches("(?m)^  ([\\w.-]+)  ", copyright), "packaging/debian/copyright");
     }
