@@ -10,8 +10,26 @@ die() {
     exit 1
 }
 
+# This file and .build also run on macOS, so they use only bash 3.2 and options that the BSD tools have.
 SYSTEM=$(uname -s)
-[ "$SYSTEM" = Linux ] || die "Cairn runs only on Linux, not on $SYSTEM: use the container image, see docs/install.md"
+case $SYSTEM in
+    Linux | Darwin) ;;
+    *) die "the launcher needs Linux or macOS, not $SYSTEM: use WSL or the embedded server, see docs/platforms.md" ;;
+esac
+
+# require_linux: ends a script that cannot run on macOS.
+require_linux() {
+    [ "$SYSTEM" = Linux ] || die "this needs Linux; on macOS, run bin/cairn-server in a checkout, see docs/platforms.md"
+}
+
+# install_hint DEBIAN-PACKAGE HOMEBREW-FORMULA: prints how to install a missing program.
+install_hint() {
+    if [ "$SYSTEM" = Darwin ]; then
+        printf 'with Homebrew: brew install %s' "$2"
+    else
+        printf 'on Debian: apt-get install %s' "$1"
+    fi
+}
 
 # The directory that contains bin/, after resolving symbolic links to the script.
 CAIRN_ROOT=$(readlink -f -- "$0") || exit 1
@@ -19,6 +37,7 @@ CAIRN_ROOT=${CAIRN_ROOT%/*/*}
 
 # The server's jar and the directory of its native libraries, in the layout of a package or of a checkout.
 if [ -d "$CAIRN_ROOT/lib" ]; then
+    require_linux # a package has no other native libraries
     SERVER_JAR=$CAIRN_ROOT/lib/cairn-server.jar
     NATIVE=$CAIRN_ROOT/lib/$HOSTTYPE
     build_jar() { :; } # a package has no sources
@@ -31,10 +50,10 @@ fi
 # java_major HOME: sets MAJOR to the major version of the Java in HOME, or fails. Reading the release file avoids
 # starting a JVM.
 java_major() {
-    local version='' line
+    local version='' line pattern='^JAVA_VERSION="?([0-9.]+)'
     if [ -r "$1/release" ]; then
         while read -r line; do
-            [[ "$line" =~ ^JAVA_VERSION=\"?([0-9.]+) ]] && version=${BASH_REMATCH[1]} && break
+            [[ "$line" =~ $pattern ]] && version=${BASH_REMATCH[1]} && break
         done <"$1/release"
     fi
     if [ -z "$version" ]; then
@@ -57,7 +76,12 @@ newest_home() {
         homes=("$CAIRN_JAVA_HOME")
     else
         homes=("${JAVA_HOME:-}" /usr/lib/jvm/* /usr/java/* /opt/java/* /opt/jdk* "${HOME:-/nonexistent}"/.sdkman/candidates/java/*)
-        if on_path=$(type -P "$tool") && on_path=$(readlink -f -- "$on_path"); then
+        if [ "$SYSTEM" = Darwin ]; then
+            homes+=({"${HOME:-}",}/Library/Java/JavaVirtualMachines/*/Contents/Home)
+            homes+=({/opt/homebrew,/usr/local}/opt/openjdk*/libexec/openjdk.jdk/Contents/Home)
+        fi
+        # The programs in /usr/bin of macOS are stubs, which exist even without a Java.
+        if on_path=$(type -P "$tool") && on_path=$(readlink -f -- "$on_path") && [ "$SYSTEM$on_path" != "Darwin/usr/bin/$tool" ]; then
             homes+=("${on_path%/bin/*}")
         fi
     fi
@@ -83,12 +107,12 @@ launch() {
 launch_from() {
     local jar=$1 program=$2 terminal='' commands
     shift 2
-    newest_home java || die "no Java >= 17 found (JAVA_HOME, /usr/lib/jvm, PATH); on Debian: apt-get install openjdk-17-jre-headless"
+    newest_home java || die "no Java >= 17 found (JAVA_HOME, /usr/lib/jvm, PATH); $(install_hint openjdk-17-jre-headless openjdk)"
     JAVA=$NEWEST_HOME/bin/java
     # Java decodes arguments and file names in the encoding of the locale, and most containers have no locale.
     case "${LC_ALL:-${LC_CTYPE:-${LANG:-}}}" in
         *[Uu][Tt][Ff]8 | *[Uu][Tt][Ff]-8) ;;
-        *) export LC_ALL=C.UTF-8 ;;
+        *) if [ "$SYSTEM" = Darwin ]; then export LC_ALL=en_US.UTF-8; else export LC_ALL=C.UTF-8; fi ;;
     esac
     [ -t 2 ] && terminal=yes
     commands=$(

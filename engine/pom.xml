@@ -14,6 +14,10 @@
   <name>Cairn :: engine</name>
   <description>A keyspace of typed values over ordered rows, and the pipeline that ties rows to WAL offsets.</description>
 
+  <properties>
+    <cairn.rocksdb.libraries>librocksdbjni-linux64.so,librocksdbjni-linux-aarch64.so</cairn.rocksdb.libraries>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.cairn</groupId>
@@ -78,7 +82,7 @@
                 <artifactItem>
                   <groupId>org.rocksdb</groupId>
                   <artifactId>rocksdbjni</artifactId>
-                  <includes>librocksdbjni-linux64.so,librocksdbjni-linux-aarch64.so</includes>
+                  <includes>${cairn.rocksdb.libraries}</includes>
                 </artifactItem>
               </artifactItems>
               <outputDirectory>${project.build.directory}/native</outputDirectory>
@@ -102,6 +106,19 @@
   </build>
 
   <profiles>
+    <!-- The executable jar has libraries only for Linux, so the launcher of a checkout loads these on macOS. -->
+    <profile>
+      <id>macos</id>
+      <activation>
+        <os>
+          <family>mac</family>
+        </os>
+      </activation>
+      <properties>
+        <cairn.rocksdb.libraries>librocksdbjni-osx-*.jnilib</cairn.rocksdb.libraries>
+      </properties>
+    </profile>
+
     <!--
       Every build compiles the *Stress classes, but only the jcstress profile generates their harness. The quick profile
       has no processor path, so older JDKs would find the generator on the class path.

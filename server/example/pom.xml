@@ -147,6 +147,9 @@
     <profile>
       <id>isolated</id>
       <activation>
+        <os>
+          <name>linux</name>
+        </os>
         <file>
           <exists>${basedir}/../../bin/java-isolated</exists>
         </file>

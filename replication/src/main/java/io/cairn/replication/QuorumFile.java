@@ -2,6 +2,7 @@ package io.cairn.replication;
 
 import io.cairn.replication.quorum.VoterState;
 import io.cairn.wal.LocalFiles;
+import io.cairn.wal.Platform;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -151,12 +152,14 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
 
     /** Whether the marker is another file than it was, so that the original directory may still be in use. */
     boolean isCopy(Path directory) throws IOException {
+        Platform.CURRENT.require(Platform.Feature.QUORUM, IOException::new);
         Path marker = directory.resolve(MARKER);
         return Files.exists(marker) && !stamp.startsWith(Files.getAttribute(marker, "unix:ino") + "@");
     }
 
     /** Creates the file that {@link #write} will fill, and the marker if it is missing, and returns their stamp. */
     static String newStamp(Path directory) throws IOException {
+        Platform.CURRENT.require(Platform.Feature.QUORUM, IOException::new);
         Path marker = directory.resolve(MARKER);
         if (!Files.exists(marker)) {
             try (FileChannel channel = FileChannel.open(marker, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {

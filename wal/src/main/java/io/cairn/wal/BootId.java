@@ -23,6 +23,9 @@ public final class BootId {
      * possible loss of the page cache.
      */
     public static String current() {
+        if (!Platform.CURRENT.hasBootId()) {
+            return UUID.randomUUID().toString();
+        }
         try {
             return Files.readString(FILE).strip();
         } catch (IOException e) {

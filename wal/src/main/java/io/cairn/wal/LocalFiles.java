@@ -26,9 +26,7 @@ public final class LocalFiles {
 
     /** Syncs a file or a directory. */
     public static void sync(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+        Platform.CURRENT.sync(path);
     }
 
     /** Creates or overwrites a file and syncs it, but not its directory. */

@@ -2,6 +2,7 @@ package io.cairn.engine.directory;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.wal.LocalFiles;
+import io.cairn.wal.Platform;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -457,7 +458,12 @@ public final class DataDirectory implements Closeable {
             if (unused == null) {
                 return false;
             }
-            Files.move(directory, doomed, StandardCopyOption.ATOMIC_MOVE);
+            if (Platform.CURRENT.renamesDirectoriesInUse()) {
+                Files.move(directory, doomed, StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+        if (!Platform.CURRENT.renamesDirectoriesInUse()) {
+            Files.move(directory, doomed, StandardCopyOption.ATOMIC_MOVE); // fails if a server has started meanwhile
         }
         LocalFiles.sync(root.resolve(REPLACED));
         LocalFiles.deleteRecursively(doomed);

@@ -6,6 +6,7 @@ import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.net.Network;
+import io.cairn.wal.Platform;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -193,9 +194,9 @@ final class Addresses {
     }
 
     private void listen(Path path) throws IOException {
+        int bits = permissions(configuration);
         Files.deleteIfExists(path);
         network.listen(path);
-        int bits = permissions(configuration);
         if (bits != 0) {
             Set<PosixFilePermission> permissions = EnumSet.noneOf(PosixFilePermission.class);
             PosixFilePermission[] all = PosixFilePermission.values(); // owner read first, others execute last
@@ -212,7 +213,11 @@ final class Addresses {
     static int permissions(Configuration configuration) {
         String octal = configuration.text(Directives.UNIXSOCKETPERM);
         try {
-            return Integer.parseInt(octal, 8);
+            int bits = Integer.parseInt(octal, 8);
+            if (bits != 0) {
+                Platform.CURRENT.require(Platform.Feature.SOCKET_PERMISSIONS, ConfigException::new);
+            }
+            return bits;
         } catch (NumberFormatException e) {
             throw new ConfigException("unixsocketperm must be octal, not '" + octal + "'");
         }

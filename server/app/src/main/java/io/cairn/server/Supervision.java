@@ -4,6 +4,7 @@ import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.PipedFiles;
+import io.cairn.wal.Platform;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -43,6 +44,7 @@ final class Supervision {
         if (!configuration.isYes(Directives.DAEMONIZE) || isSupervised || System.getenv(IN_BACKGROUND) != null) {
             return false;
         }
+        Platform.CURRENT.require(Platform.Feature.DAEMONIZE, ConfigException::new);
         if (args.contains("-") || System.getProperty(PipedFiles.PROPERTY) != null) {
             throw new ConfigException("daemonize needs a configuration file: the standard input can be read only once");
         }

@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
@@ -56,6 +58,7 @@ class ExampleIT {
     }
 
     @Test
+    @EnabledOnOs(OS.LINUX)
     void replicatesOverNativeTransport() throws IOException {
         EmbeddedCairn.Builder builder = EmbeddedCairn.builder().directive("io-transport", "epoll");
         try (EmbeddedCairn primary = builder.start();

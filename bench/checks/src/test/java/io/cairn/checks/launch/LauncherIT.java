@@ -161,13 +161,53 @@ class LauncherIT {
 
     @Test
     void refusesOtherSystemsInOneLine() throws Exception {
-        Path uname = Files.writeString(dir.resolve("uname"), "#!/bin/sh\necho Darwin\n");
-        assertTrue(uname.toFile().setExecutable(true));
-        Result result = server(Map.of("PATH", dir + ":" + System.getenv("PATH")), "--version");
+        Result result = server(Map.of("PATH", pathOf("MINGW64_NT")), "--version");
         assertEquals(1, result.status());
         assertEquals(
-                "cairn-server: Cairn runs only on Linux, not on Darwin: use the container image, see docs/install.md\n",
+                "cairn-server: the launcher needs Linux or macOS, not MINGW64_NT: use WSL or the embedded server,"
+                        + " see docs/platforms.md\n",
                 result.errors());
+    }
+
+    @Test
+    void findsJavaInTheDirectoriesOfMacOs() throws Exception {
+        Path home = Files.createDirectories(dir.resolve("Library/Java/JavaVirtualMachines/a jdk/Contents/Home"));
+        Files.writeString(home.resolve("release"), "JAVA_VERSION=\"999.0.1\"\n");
+        script(Files.createDirectory(home.resolve("bin")).resolve("java"), "echo echo started");
+        Result result =
+                server(Map.of("PATH", pathOf("Darwin"), "HOME", dir.toString(), "CAIRN_JAVA_HOME", ""), "--version");
+        assertEquals("started\n", result.output(), result.errors());
+    }
+
+    @Test
+    void buildsPackagesOnlyOnLinux() throws Exception {
+        Result result = run(dir, Map.of("PATH", pathOf("Darwin")), ROOT + "/bin/cairn-package", "--help");
+        assertEquals(1, result.status());
+        assertTrue(result.errors().contains("on macOS, run bin/cairn-server in a checkout"), result.errors());
+    }
+
+    @Test
+    void locksTheBuildWithoutFlock() throws Exception {
+        String script = """
+                . "$0"
+                ln -s "$(type -P perl)" perl
+                PATH=$PWD
+                { lock_build && being_built ./a.jar && echo locked; } 9>launch-build.lock
+                being_built ./a.jar || echo released
+                """;
+        Result result = run(dir, Map.of(), "bash", "-c", script, ROOT + "/bin/.build");
+        assertEquals("locked\nreleased\n", result.output(), result.errors());
+    }
+
+    /** A search path in which {@code uname} reports the given system. */
+    private String pathOf(String system) throws IOException {
+        script(dir.resolve("uname"), "echo " + system);
+        return dir + ":" + System.getenv("PATH");
+    }
+
+    private static void script(Path file, String command) throws IOException {
+        assertTrue(
+                Files.writeString(file, "#!/bin/sh\n" + command + "\n").toFile().setExecutable(true));
     }
 
     /** The launcher consumes the pipes to find the budget, and the server must still get their content. */

@@ -4,6 +4,7 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.buffer.Journal;
+import io.cairn.wal.Platform;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -74,8 +75,9 @@ public final class RocksDirectory {
         Path boot = directory.resolve("BOOT");
         RocksDatabase database = null;
         try {
-            boolean isUnchanged =
-                    Files.exists(boot) && Arrays.equals(Files.readAllBytes(boot), bootMarker(directory, bootId));
+            boolean isUnchanged = Platform.CURRENT.hasInodes()
+                    && Files.exists(boot)
+                    && Arrays.equals(Files.readAllBytes(boot), bootMarker(directory, bootId));
             deleteRocksWal(directory);
             database = RocksDatabase.open(directory, BackgroundErrors.startOptions(directory, options));
             if (!isUnchanged) {
@@ -113,7 +115,7 @@ public final class RocksDirectory {
 
     private static byte[] bootMarker(Path directory, String bootId) throws IOException {
         Path current = directory.resolve("CURRENT");
-        if (!Files.exists(current)) {
+        if (!Files.exists(current) || !Platform.CURRENT.hasInodes()) {
             return new byte[] {0};
         }
         // The inode and ctime differ in every copy, however it is made, and stay the same when the directory is moved.

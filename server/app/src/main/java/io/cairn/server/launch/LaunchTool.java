@@ -3,6 +3,7 @@ package io.cairn.server.launch;
 import io.cairn.engine.rows.rocks.MachineMemory;
 import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.server.config.PipedFiles;
+import io.cairn.wal.Platform;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -140,7 +141,7 @@ public final class LaunchTool {
         List<String> words = new ArrayList<>(options);
         if (!consumed.isEmpty()) {
             script.append("exec 9<<<").append(quoted(consumed)).append(" || exit\n");
-            words.add("-D" + PipedFiles.PROPERTY + "=/proc/self/fd/9");
+            words.add("-D" + PipedFiles.PROPERTY + "=" + Platform.CURRENT.descriptorPath(9));
         }
         words.addAll(jvm.custom().own());
         words.addAll(main);

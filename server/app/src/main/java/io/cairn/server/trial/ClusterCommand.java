@@ -6,6 +6,7 @@ import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.ToolException;
+import io.cairn.wal.Platform;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,6 +101,9 @@ public final class ClusterCommand implements Callable<Integer> {
         if (directory.isEmpty()) {
             throw new ParameterException(spec.commandLine(), "--dir needs a value");
         }
+        Platform.CURRENT.require(
+                Platform.Feature.TRIAL_CLUSTER,
+                reason -> new ToolException(reason, "start the servers yourself, and run cairn cluster create"));
         Path root = resolveLinks(Path.of(directory).toAbsolutePath());
         if (root.toString().chars().anyMatch(c -> c == '"' || c == '\\' || Character.isISOControl(c))) {
             throw new ToolException(

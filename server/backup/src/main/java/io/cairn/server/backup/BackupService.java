@@ -23,6 +23,7 @@ import io.cairn.server.config.Directives;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import io.cairn.wal.PeriodicTask;
+import io.cairn.wal.Platform;
 import io.cairn.wal.Threads;
 import io.cairn.wal.Wal;
 import io.cairn.wal.time.Clock;
@@ -127,6 +128,9 @@ public final class BackupService implements AutoCloseable {
         String command = configuration.text(BackupDirectives.ARCHIVE_COMMAND);
         if (!directory.isEmpty() && !command.isEmpty()) {
             throw new IOException("archive-dir and archive-command cannot both be set");
+        }
+        if (!command.isEmpty()) {
+            Platform.CURRENT.require(Platform.Feature.ARCHIVE_COMMAND, IOException::new);
         }
         if (!(directory + command).isEmpty() && !configuration.isYes(Directives.WAL)) {
             throw new IOException("archive-dir and archive-command need the WAL, and this server runs with wal no");

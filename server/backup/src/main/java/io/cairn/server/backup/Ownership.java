@@ -9,9 +9,9 @@ import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.backup.storage.Cancellation;
 import io.cairn.server.backup.storage.DurableFiles;
 import io.cairn.server.backup.storage.Storage;
+import io.cairn.wal.Platform;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
@@ -40,7 +40,6 @@ final class Ownership {
     private static final String KIND = "cairn owner";
     private static final int VERSION = 1;
     private static final String HEADER = KIND + " " + VERSION + "\n";
-    private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname"); // needs no name service
 
     /** The archive is not this server's. Only an operator can change that, so a retry does not help. */
     static final class RefusedException extends IOException {
@@ -88,8 +87,7 @@ final class Ownership {
         String own = before != null && ownTokens().contains(before.token()) ? "token " + before.token() + "\n" : "";
         DurableFiles.write(tokens, HEADER + own + "token " + next + "\n");
         token = next;
-        String server =
-                Files.readString(HOST_NAME).strip() + ":" + dataDir + " since " + Moments.text(clock.wallMillis());
+        String server = Platform.CURRENT.hostName() + ":" + dataDir + " since " + Moments.text(clock.wallMillis());
         storage.put(HEADER + "token " + next + "\nserver " + server.replaceAll("[^ -~]", "?") + "\n", FILE);
     }
 

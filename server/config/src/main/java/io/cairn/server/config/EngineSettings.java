@@ -13,6 +13,7 @@ import io.cairn.engine.rows.rocks.DirectReads;
 import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.engine.rows.rocks.OptionString;
 import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.wal.Platform;
 import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.WalOptions;
 import io.cairn.wal.time.Clock;
@@ -287,6 +288,9 @@ public final class EngineSettings {
         int replicas = Integer.parseInt(value);
         if (replicas > 0 && !configuration.isYes(Directives.WAL)) {
             throw new ConfigException("min-replicas-to-ack requires the WAL, but this node runs with 'wal no'");
+        }
+        if (replicas > 0) {
+            Platform.CURRENT.require(Platform.Feature.QUORUM, ConfigException::new);
         }
         return replicas;
     }

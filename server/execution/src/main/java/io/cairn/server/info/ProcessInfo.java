@@ -50,8 +50,9 @@ public final class ProcessInfo {
             for (BufferPoolMXBean pool : ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class)) {
                 buffers += pool.getName().equals("direct") ? pool.getMemoryUsed() : 0;
             }
-            long rss = kilobytesOf(STATUS, "VmRSS:") * KIB;
-            long peak = kilobytesOf(STATUS, "VmHWM:") * KIB;
+            long resident = kilobytesOf(STATUS, "VmRSS:") * KIB;
+            long rss = resident > 0 ? resident : heap.getCommitted() + buffers; // an estimate without /proc
+            long peak = Math.max(rss, kilobytesOf(STATUS, "VmHWM:") * KIB);
             long system = kilobytesOf("/proc/meminfo", "MemTotal:") * KIB;
             long data = dataset.getAsLong();
             long lua = scripts.luaBytes();

@@ -9,9 +9,7 @@ import static io.cairn.server.monitoring.Units.time;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.Counters;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.cairn.wal.Platform;
 import java.util.Locale;
 import java.util.StringJoiner;
 
@@ -40,7 +38,7 @@ final class StatusPage {
     }
 
     String text() {
-        String name = "Cairn on " + hostName() + ":" + snapshot.text("tcp_port");
+        String name = "Cairn on " + Platform.CURRENT.hostName() + ":" + snapshot.text("tcp_port");
         page.add("<!DOCTYPE html>\n<html lang=en><head><meta charset=utf-8>")
                 .add("<meta name=viewport content='width=device-width, initial-scale=1'>")
                 .element("title", health.word() + " \u2013 " + name)
@@ -60,15 +58,6 @@ final class StatusPage {
                 .add("<a href=metrics>Prometheus metrics</a>,"
                         + " <a href=ready>ready</a>, <a href=live>live</a></p></footer></main></body></html>\n");
         return page.toString();
-    }
-
-    /** Asks the kernel, because {@code InetAddress.getLocalHost} would wait for DNS. */
-    private static String hostName() {
-        try {
-            return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-        } catch (IOException e) {
-            return "this host"; // /proc is not mounted
-        }
     }
 
     // ---- health
