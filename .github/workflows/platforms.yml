@@ -29,7 +29,7 @@ jobs:
           java-version: 17
           cache: maven
       - run: ./mvnw -B -Pquick -DskipTests -pl server/junit -am install
-      - run: ./mvnw -B -f server/example/pom.xml verify
+      - run: ./mvnw -B -f server/example/pom.xml verify "-Dit.test=*IT,ThisSystem"
 
   embedded-alpine:
     runs-on: ubuntu-24.04
@@ -40,7 +40,7 @@ jobs:
           docker run --rm --volume "$PWD:/cairn" --workdir /cairn alpine:3.22 sh -ec '
             apk add bash coreutils libstdc++ openjdk17-jdk
             ./mvnw -B -Pquick -DskipTests -pl server/junit -am install
-            ./mvnw -B -f server/example/pom.xml verify'
+            ./mvnw -B -f server/example/pom.xml verify "-Dit.test=*IT,ThisSystem"'
 
   launcher-macos:
     runs-on: macos-15

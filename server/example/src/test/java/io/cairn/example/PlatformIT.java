@@ -13,7 +13,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the {@link Scenarios} on this system, and on a Linux without the facilities that other systems lack. */
+/** Runs the {@link Scenarios} on a Linux without the facilities that other systems lack. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class PlatformIT {
     /** The JDK for Linux needs the mount table, and without /proc it must be told where its own libraries are. */
@@ -29,16 +29,6 @@ class PlatformIT {
 
     @TempDir
     Path directory;
-
-    @Test
-    void defaultEngineWorks() throws Exception {
-        new Scenarios(directory, "rocksdb").run();
-    }
-
-    @Test
-    void memoryEngineWorks() throws Exception {
-        new Scenarios(directory, "memory").run();
-    }
 
     @Test
     @EnabledOnOs(OS.LINUX)
