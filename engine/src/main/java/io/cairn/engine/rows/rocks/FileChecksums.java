@@ -38,6 +38,7 @@ public final class FileChecksums {
             BlobFile.verify(file);
             return;
         }
+        RocksLibrary.load(); // a restore may get here first, on several threads
         try {
             verifyTable(file, isDirect);
         } catch (RocksDBException e) {

@@ -198,11 +198,9 @@ public final class Restorer {
         restore.retainFiles(stored.stream().map(Manifest.RowFile::name).collect(Collectors.toSet()));
         DataFiles files = new DataFiles(archive);
         Path targetDir = restore.directory();
-        try (Prefetcher<Manifest.RowFile, Long> copies = new Prefetcher<>(
-                base.files(),
-                archive.storage().isRemote(),
-                file -> files.restore(file, targetDir.resolve(file.name())))) {
-            long total = base.bytes();
+        try (Prefetcher<Manifest.RowFile, Long> copies =
+                new Prefetcher<>(stored, true, file -> files.restore(file, targetDir.resolve(file.name())))) {
+            long total = stored.stream().mapToLong(Manifest.RowFile::bytes).sum();
             for (long copied = 0; copies.hasNext(); ) {
                 copied += copies.next();
                 listener.copied(copied, total);

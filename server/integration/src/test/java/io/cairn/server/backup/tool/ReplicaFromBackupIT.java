@@ -326,6 +326,11 @@ final class ReplicaFromBackupIT {
                 assertRefused("had diverged", "restore", archive(), replica, "--as-replica");
                 ToolRun.succeed("verify", archive());
                 ToolRun.succeed("restore", archive(), replica);
+                try (Stream<Path> files = Files.walk(replica)) {
+                    assertEquals(
+                            List.of(),
+                            files.filter(file -> file.endsWith("diverged")).toList());
+                }
                 assertEquals("a", start("replica").client.text("GET", "text"));
             }
         }
