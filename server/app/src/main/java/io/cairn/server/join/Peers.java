@@ -70,7 +70,10 @@ public final class Peers {
         long latest = -1;
         for (Address peer : others.stream().filter(survey::hasAnswered).toList()) {
             InfoFields info = survey.of(peer);
-            boolean isPrimary = info.text("role").equals("master") && !info.has("repl_standby");
+            // Under Sentinel, a restarted replica reports the role of a primary too, but has won no election.
+            boolean isPrimary = info.text("role").equals("master")
+                    && !info.has("repl_standby")
+                    && !info.text("quorum_state").matches("electing|fetching|disputed");
             if (isPrimary
                     && isMember(info)
                     && info.number("master_repl_offset") > 0

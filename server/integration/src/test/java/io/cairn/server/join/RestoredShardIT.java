@@ -304,6 +304,27 @@ class RestoredShardIT {
         }
     }
 
+    /** The Sentinels may still name the new node as the primary, and it must not start with outdated data then. */
+    @Test
+    void doesNotSeedFromAMemberThatHasWonNoElection() throws IOException {
+        RunningServer server = RunningServer.start("--min-replicas-to-ack", "1", "--repl-diskless-sync-delay", "0");
+        String primary = nodes.add(server);
+        String[] replica = {"--min-replicas-to-ack", "1", "--replicaof", "127.0.0.1 " + server.port()};
+        nodes.add(RunningServer.start(replica));
+        String member = nodes.add(RunningServer.start(replica));
+        for (String field : List.of("counting_replicas:2", "quorum_members:3", "quorum_changing:0")) {
+            awaitText(field, () -> call(primary, "INFO", "replication"));
+        }
+        call(primary, "SET", LOW, "value");
+        Await.awaitInSync(() -> call(primary, "INFO", "replication"), () -> call(member, "INFO", "replication"));
+        call(member, "REPLICAOF", "NO", "ONE");
+        awaitText("quorum_state:electing", () -> call(member, "INFO", "replication"));
+
+        String self = "127.0.0.1:" + FreePort.find();
+        CommandRun run = seedReplica(backup(LOW), directory.resolve("data"), layout("%s %s", self, member), self);
+        assertTrue(run.out().contains("no running primary"), run::toString);
+    }
+
     @Test
     void doesNotSeedNextToAGroupWithoutKeys() throws IOException {
         RunningServer primary = RunningServer.start("--min-replicas-to-ack", "1");
