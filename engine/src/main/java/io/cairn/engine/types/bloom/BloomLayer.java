@@ -20,7 +20,7 @@ public record BloomLayer(
     private static final double LN_2 = 0.693147180559945;
     private static final double LN_2_SQUARED = 0.480453013918201;
 
-    /** More than any server has, and small enough that no sum of sizes overflows. */
+    /** More than any server has, and small enough that no sum of sizes or of item counts overflows. */
     private static final int MAX_LOG2_BITS = 50;
 
     private static final long MAX_BITS = 1L << MAX_LOG2_BITS;
@@ -64,7 +64,9 @@ public record BloomLayer(
     /** Returns whether the fields are consistent. Early releases did not round {@code bits} up to the bitmap's size. */
     boolean isValid() {
         return capacity >= 0
+                && capacity <= MAX_BITS
                 && items >= 0
+                && items <= MAX_BITS
                 && rate > 0
                 && rate < 1
                 && hashes > 0

@@ -434,6 +434,20 @@ final class BloomIT {
         assertTrue(accepted > 0 && accepted < 700, accepted + " accepted");
     }
 
+    /** The next item would make a total negative, and no snapshot with that filter could be loaded. */
+    @Test
+    void refusesCountsThatCouldOverflow() throws IOException {
+        client.succeed("BF.RESERVE", "f", 0.01, 10);
+        int totalItems = 0;
+        int layerItems = 36;
+        int layerCapacity = 64;
+        for (List<Integer> offsets : List.of(List.of(totalItems, layerItems), List.of(layerCapacity))) {
+            ByteBuffer header = ByteBuffer.wrap(chunk("f", 0)).order(ByteOrder.LITTLE_ENDIAN);
+            offsets.forEach(at -> header.putLong(at, Long.MAX_VALUE));
+            assertEquals("ERR received bad data", error("BF.LOADCHUNK", "bad", 1, header.array()));
+        }
+    }
+
     @Test
     void refusesAFilterThatCouldNeverFitOnlyForClients() throws IOException {
         try (RunningServer small = RunningServer.start("--maxdisk", "10mb");
