@@ -586,6 +586,8 @@
             <jvm>${cairn.test.java}</jvm>
             <environmentVariables>
               <CAIRN_TEST_JAVA>${java.home}/bin/java</CAIRN_TEST_JAVA>
+              <!-- Without a locale, as in most containers, Java accepts only ASCII in file names. -->
+              <LANG>C.UTF-8</LANG>
             </environmentVariables>
             <argLine>@{argLine} ${cairn.test.options} ${cairn.test.jit}</argLine>
             <groups>(${cairn.test.integration}) &amp; !production</groups>
