@@ -56,10 +56,8 @@ public final class BackgroundErrors {
             return;
         }
         if (isHolding) {
-            database.work("resume compactions", db -> {
-                db.enableAutoCompaction(database.handles());
-                Files.deleteIfExists(directory.resolve(MARKER));
-            });
+            database.resumeCompactions();
+            database.work("resume compactions", db -> Files.deleteIfExists(directory.resolve(MARKER)));
             isHolding = false;
         }
         if (database.property(Family.SYSTEM, "rocksdb.background-errors") > 0) {

@@ -62,7 +62,7 @@ final class CompactionDebt {
 
             LevelTargets targets = database.targets(family);
             long pending = database.property(family, "rocksdb.estimate-pending-compaction-bytes");
-            if (targets.configured().disableAutoCompactions() || pending == 0) {
+            if (!database.compactsAutomatically(family) || pending == 0) {
                 continue;
             }
             double range = Math.max(1, targets.slowdownFiles() - targets.level0Files());

@@ -92,6 +92,7 @@ public final class RocksDatabase {
     private final Map<Family, Listing> listings = new ConcurrentHashMap<>();
     private volatile Corruption corruption = new Corruption();
     private volatile LevelTargets sizedTargets;
+    private volatile boolean areCompactionsResumed;
 
     private RocksDatabase(
             String what, RocksDB db, RocksTuning tuning, List<ColumnFamilyHandle> handles, LevelTargets targets) {
@@ -531,10 +532,20 @@ public final class RocksDatabase {
         return property(family, "rocksdb.estimate-num-keys");
     }
 
+    /** Enables automatic compactions in a database that was opened without them. */
+    void resumeCompactions() {
+        work("resume compactions", open -> open.enableAutoCompaction(handles()));
+        areCompactionsResumed = true;
+    }
+
+    /** Whether automatic compactions are enabled now. The tuning has only the options at the start. */
+    boolean compactsAutomatically(Family family) {
+        return areCompactionsResumed || !tuning.familyOptions(family).disableAutoCompactions();
+    }
+
     /** Whether RocksDB is compacting a column family or is about to. */
     public boolean isCompactionDue(Family family) {
-        return !tuning.familyOptions(family).disableAutoCompactions()
-                && property(family, "rocksdb.estimate-pending-compaction-bytes") > 0;
+        return compactsAutomatically(family) && property(family, "rocksdb.estimate-pending-compaction-bytes") > 0;
     }
 
     /** The number of level 0 files in a column family. */

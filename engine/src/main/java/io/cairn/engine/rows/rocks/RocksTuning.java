@@ -73,7 +73,6 @@ public final class RocksTuning implements AutoCloseable {
     /** The options that {@link LevelSizer} changes or relies on. */
     private static final List<String> LEVEL_OPTIONS = List.of(
             "compaction_style",
-            "disable_auto_compactions",
             "level_compaction_dynamic_level_bytes",
             "max_bytes_for_level_base",
             "level0_file_num_compaction_trigger",

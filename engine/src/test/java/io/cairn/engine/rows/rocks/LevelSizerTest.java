@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.rows.Family;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -46,7 +47,8 @@ class LevelSizerTest {
     private void open(String familyOptions) {
         RocksOptions options = base.withWriteBufferBytes(FLUSH_BYTES)
                 .withFamilyOption("target_file_size_base=" + 4 * FLUSH_BYTES + ";" + familyOptions);
-        RocksTuning tuning = new RocksTuning(options, RocksTuning.Purpose.LIVE);
+        RocksTuning tuning =
+                new RocksTuning(BackgroundErrors.startOptions(directory, options), RocksTuning.Purpose.LIVE);
         // The default has a minimum of 64 MiB, and the option string would count as the choice of an operator.
         tuning.familyOptions(Family.VALUES).setMaxBytesForLevelBase(CONFIGURED_BYTES);
         database = RocksDatabase.open(directory, tuning, false);
@@ -192,6 +194,26 @@ class LevelSizerTest {
         sizer.adjust(PLENTY);
         awaitCompactions();
         assertEquals(20, database.level0Files(Family.VALUES));
+    }
+
+    @Test
+    void heldCompactionsCountAsDebtAndAreSizedOnceTheyResume() throws RocksDBException, IOException {
+        Files.createFile(directory.resolve("HOLD-COMPACTIONS"));
+        open("");
+        BackgroundErrors errors = new BackgroundErrors(database, directory, base);
+        load();
+        database.db().pauseBackgroundWork();
+        while (database.level0Files(Family.VALUES) < 38) {
+            flushOverwrites();
+        }
+        CompactionDebt debt = new CompactionDebt(database, FLUSH_BYTES);
+        assertEquals(0, debt.measure(), "recovery must not wait for compactions that are held");
+
+        errors.inService();
+        errors.check();
+        assertEquals(0.5, debt.measure(), 0.01);
+        assertTrue(database.isCompactionDue(Family.VALUES));
+        assertEquals(RAISED_BYTES, baseBytesAfter(32, FLUSH_BYTES, PLENTY));
     }
 
     @Test
