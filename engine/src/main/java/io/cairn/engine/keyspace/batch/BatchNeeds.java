@@ -263,14 +263,15 @@ public final class BatchNeeds {
      * a reply keeps their contents there until the client has received it. A reply that exceeds the budget needs all of
      * the budget.
      *
+     * <p>The reply may exceed the grant by one small value. Otherwise its overhead alone would make a command that has
+     * reserved the exact length of a large value read that value again.
+     *
      * @throws WouldBlockException if the command has not been granted enough; it must be aborted
      */
     public void requireHeapForReply(long bytes) {
-        if (bytes > SMALL_BYTES) {
-            long needed = Math.min(bytes, maxHeapBytes());
-            if (needed > givenHeapBytes || !batch.mayWaitForDisk()) {
-                throw new WouldBlockException(new Heap(needed));
-            }
+        long grantedBytes = batch.mayWaitForDisk() ? givenHeapBytes : 0;
+        if (bytes - grantedBytes > SMALL_BYTES + HeapReservation.CHUNK_BYTES && grantedBytes < maxHeapBytes()) {
+            throw new WouldBlockException(new Heap(Math.min(bytes, maxHeapBytes())));
         }
     }
 

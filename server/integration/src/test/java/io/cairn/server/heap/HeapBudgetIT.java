@@ -275,6 +275,23 @@ final class HeapBudgetIT {
         }
     }
 
+    /** A reader that had to wait would get the idle holder disconnected. */
+    @Test
+    void aReplyNeedsNoSecondReservationForTheValueThatWasRead() throws IOException {
+        String value = VALUE.substring(0, 5 << 18);
+        try (RunningServer server = RunningServer.inMemory(SPARE_CAPACITY);
+                RawClient holder = server.connect();
+                RawClient reader = server.connect()) {
+            assertEquals("+OK\r\n", reader.call("SET", "k", value));
+            reader.await("stats", NOBODY);
+            sendHalf(holder, "a");
+            reader.await("stats", ONE);
+            assertTrue(reader.call("GET", "k").equals("$" + value.length() + "\r\n" + value + "\r\n"));
+            sendOtherHalf(holder, "a");
+            assertEquals("+OK\r\n", holder.reply());
+        }
+    }
+
     @Test
     void aReplyFromRowsOnTheHeapMayExceedTheBudget() throws IOException {
         try (RunningServer server = RunningServer.inMemory(SPARE_CAPACITY);
