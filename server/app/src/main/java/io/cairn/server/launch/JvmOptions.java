@@ -115,9 +115,8 @@ record JvmOptions(int java, CustomOptions custom) {
         }
         options.add("-Xmn" + youngMb + "m");
         // Fix the sizes of the spaces: when they move, each collection copies to untouched pages, and the old
-        // generation
-        // grows by full collections. Its pages become resident only as it fills. Objects that survive two collections
-        // are promoted. A small heap needs adaptive survivor spaces, or the survivors fill the old generation.
+        // generation grows by full collections. Its pages become resident only as it fills. Objects that survive two
+        // collections are promoted. A small heap needs adaptive survivor spaces, or survivors fill the old generation.
         if (heapMb >= MIN_FIXED_HEAP_MB && (initialMb == 0 || initialMb == heapMb)) {
             options.addAll(List.of(
                     "-XX:-UseAdaptiveSizePolicy", "-XX:InitialRAMPercentage=100", "-XX:MaxTenuringThreshold=2"));

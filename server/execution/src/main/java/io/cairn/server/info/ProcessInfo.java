@@ -55,6 +55,8 @@ public final class ProcessInfo {
             long peak = Math.max(rss, kilobytesOf(STATUS, "VmHWM:") * KIB);
             long system = kilobytesOf("/proc/meminfo", "MemTotal:") * KIB;
             long data = dataset.getAsLong();
+            // The whole heap is committed at the start, but its pages become resident only as it fills.
+            long residentHeap = Math.max(heap.getUsed(), Math.min(heap.getCommitted(), rss));
             long lua = scripts.luaBytes();
             Scripts.FunctionCounts functions = scripts.functionCounts(fields.batch());
             fields.add("used_memory", rss)
@@ -91,13 +93,13 @@ public final class ProcessInfo {
                     .add("maxmemory_policy", policy.get())
                     .add("mem_allocator", "jvm")
                     .add("allocator_allocated", heap.getUsed())
-                    .add("allocator_active", heap.getCommitted())
-                    .add("allocator_resident", heap.getCommitted())
-                    .add("allocator_frag_ratio", ratio(heap.getCommitted(), heap.getUsed()))
-                    .add("allocator_frag_bytes", heap.getCommitted() - heap.getUsed())
+                    .add("allocator_active", residentHeap)
+                    .add("allocator_resident", residentHeap)
+                    .add("allocator_frag_ratio", ratio(residentHeap, heap.getUsed()))
+                    .add("allocator_frag_bytes", residentHeap - heap.getUsed())
                     .add("allocator_rss_ratio", decimal(1, 2))
-                    .add("rss_overhead_ratio", ratio(rss, heap.getCommitted()))
-                    .add("rss_overhead_bytes", rss - heap.getCommitted())
+                    .add("rss_overhead_ratio", ratio(rss, residentHeap))
+                    .add("rss_overhead_bytes", rss - residentHeap)
                     .add("mem_fragmentation_ratio", decimal(1, 2)) // used_memory is the RSS
                     .absent("mem_fragmentation_bytes allocator_rss_bytes used_memory_vm_functions"
                             + " mem_not_counted_for_evict mem_replication_backlog mem_total_replication_buffers"
