@@ -22,19 +22,28 @@ record Overwrites(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.
 
     private static final long MEGABYTES = 768;
 
-    /** Overwrites at full speed, and then mixes reads and writes at the maximum rate and at half of it. */
-    void run(int steadyPeriods) throws IOException, InterruptedException {
+    /**
+     * Overwrites at full speed, and then mixes reads and writes at the maximum rate and at half of it.
+     *
+     * @param isTimed whether one period of {@code --write-seconds} replaces the {@code steadyPeriods}
+     */
+    void run(int steadyPeriods, boolean isTimed) throws IOException, InterruptedException {
         testbed.run("overwrites", null, product -> {
             try (Node node = testbed.startEmpty(product, testbed.megabytes(MEGABYTES), disk)) {
                 testbed.print("load", node.complete(clients, strings.keys().count(), this::insert));
                 for (int i = 1; i <= WARMUP_PERIODS; i++) {
-                    period("warm-up " + i, node, new LongSummaryStatistics());
+                    period("warm-up " + i, node, 0, new LongSummaryStatistics());
                 }
                 Usage before = node.usage();
                 List<Measurement> periods = new ArrayList<>();
                 LongSummaryStatistics sizes = new LongSummaryStatistics();
-                for (int i = 1; i <= steadyPeriods; i++) {
-                    periods.add(period("period " + i, node, sizes));
+                if (isTimed) {
+                    int seconds = testbed.options().writeSeconds;
+                    periods.add(period("period of " + seconds + " s", node, seconds, sizes));
+                } else {
+                    for (int i = 1; i <= steadyPeriods; i++) {
+                        periods.add(period("period " + i, node, 0, sizes));
+                    }
                 }
                 summarize(periods, node.usage().since(before), sizes);
                 mixed(node);
@@ -48,15 +57,20 @@ record Overwrites(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.
                 "SET", strings.keys().scattered(sequence), strings.value().next(random));
     }
 
-    /** Runs one period, and adds the sizes of the row store during it to the given ones. */
-    private Measurement period(String what, Node node, LongSummaryStatistics allSizes)
+    /**
+     * Runs one period, and adds the sizes of the row store during it to the given ones.
+     *
+     * @param seconds its duration, or 0 for half as many SETs as there are keys
+     */
+    private Measurement period(String what, Node node, int seconds, LongSummaryStatistics allSizes)
             throws IOException, InterruptedException {
         LongSummaryStatistics sizes = new LongSummaryStatistics();
-        Measurement sets = node.complete(
-                clients,
-                Math.max(1, strings.keys().count() / WARMUP_PERIODS),
-                strings.overwrites(),
-                () -> sizes.accept(Datasets.tableBytes(node.server().directory())));
+        Node.Sampler sampler =
+                () -> sizes.accept(Datasets.tableBytes(node.server().directory()));
+        long requests = Math.max(1, strings.keys().count() / WARMUP_PERIODS);
+        Measurement sets = seconds > 0
+                ? node.measure(clients, seconds, strings.overwrites(), sampler)
+                : node.complete(clients, requests, strings.overwrites(), sampler);
         testbed.print(what, "%s; longest %,.0f ms; row store %s", sets, sets.millis(100), relative(sizes));
         allSizes.combine(sizes);
         return sets;

@@ -121,7 +121,7 @@ public final class ScaleCommand implements Callable<Integer> {
             names = "--overwrite-periods",
             defaultValue = "4",
             description = "Its measured periods, after two of warm-up. Each has half as many SETs as there are keys."
-                    + " Default: ${DEFAULT-VALUE}")
+                    + " With --write-seconds, one period of that duration replaces them. Default: ${DEFAULT-VALUE}")
     private int overwritePeriods;
 
     @Option(
@@ -189,7 +189,9 @@ public final class ScaleCommand implements Callable<Integer> {
             }
             case OVERWRITES ->
                 new Overwrites(testbed, disk, clients, Dataset.Group.strings(overwrittenKeys, Value.LONG))
-                        .run(overwritePeriods);
+                        .run(
+                                overwritePeriods,
+                                spec.commandLine().getParseResult().hasMatchedOption("--write-seconds"));
             case PRESSURE ->
                 new MemoryPressure(testbed, disk, clients, Dataset.Group.strings(keys.get(0), Value.SHORT)).run();
             case LARGEST -> manyKeys.apply(largestKeys).operations();

@@ -115,8 +115,8 @@ class RunnerIT {
     @Test
     void measuresOverwritesAfterALoadWithSet() {
         String printed = print("scale --servers cairn --memory 0 --parts overwrites --overwritten-keys 2000"
-                + " --overwrite-periods 1 --clients 3 --seconds 1");
-        assertTrue(printed.matches("(?s).*steady state[^\\n]* B written.*"), printed);
+                + " --write-seconds 1 --clients 3 --seconds 1");
+        assertTrue(printed.matches("(?s).*warm-up 2.*period of 1 s.*steady state[^\\n]* B written.*"), printed);
     }
 
     @Test
