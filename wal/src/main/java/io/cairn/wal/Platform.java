@@ -68,6 +68,11 @@ public enum Platform {
         return this != WINDOWS;
     }
 
+    /** Whether Java's direct I/O is usable. On Windows, a file that was read with it cannot be replaced afterwards. */
+    boolean hasDirectIo() {
+        return this != WINDOWS;
+    }
+
     /** Whether the kernel is expected to report a {@link BootId}. */
     boolean hasBootId() {
         return this == LINUX;

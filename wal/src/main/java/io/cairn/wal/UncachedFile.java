@@ -38,7 +38,8 @@ final class UncachedFile implements WalFile {
     static WalFile open(Path file) throws IOException {
         String name = file.getFileName().toString();
         try {
-            if (ALIGNMENT % Files.getFileStore(file).getBlockSize() == 0) {
+            if (Platform.CURRENT.hasDirectIo()
+                    && ALIGNMENT % Files.getFileStore(file).getBlockSize() == 0) {
                 return new UncachedFile(name, FileChannel.open(file, StandardOpenOption.READ, directOption()));
             }
         } catch (IOException | UnsupportedOperationException | ReflectiveOperationException e) {
