@@ -95,6 +95,11 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         return access.isExclusive();
     }
 
+    /** Returns whether the command runs only to load its rows; see {@link DryRun}. */
+    public boolean isDryRun() {
+        return access.isDryRun();
+    }
+
     boolean isUnitChanged() {
         return !undo.isEmpty() || modified.size() > 0;
     }

@@ -2,16 +2,26 @@ package io.cairn.server.json;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.keyspace.batch.DryRun;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
+import io.cairn.server.command.Call;
+import io.cairn.server.command.Command;
+import io.cairn.server.command.CommandException;
+import io.cairn.server.command.json.JsonCommands;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -296,6 +306,64 @@ class JsonCommandsIT {
             assertTrue(call("JSON.GET", "k", "$[?@=~'" + endless + "']").endsWith("U+1C80 to U+1C88"), endless);
         }
         assertEquals("[]", call("JSON.GET", "k", "$[?@=~'(?i)[b-\\x{1c7f}\\x{1c89}-\\x{1ffff}]x']"));
+    }
+
+    @Test
+    void limitsTheStackAndTheHeapOfRegularExpressions() throws IOException {
+        call("JSON.SET", "k", "$", "[\"a\"]");
+        for (String huge : List.of(
+                "(){1000}".repeat(4),
+                "(".repeat(251) + ")".repeat(251),
+                "({" + ",".repeat(10_000) + "}){500}",
+                "[" + "[:".repeat(200_000))) {
+            assertEquals("-ERR the regular expression is too large", call("JSON.GET", "k", "$[?@=~'" + huge + "']"));
+        }
+        for (String largest : List.of(
+                "(){670}", "(){0,500}", "(".repeat(250) + ")*".repeat(250), "a|\\x{2603}{5}", "\\w?".repeat(99))) {
+            assertEquals("[\"a\"]", call("JSON.GET", "k", "$[?@=~'" + largest + "']"), largest);
+        }
+    }
+
+    /** A dry run has no caller, like a replayed command. Without the limit, a longer path overflows the stack. */
+    @Test
+    void limitsThePathOfADryRun() {
+        byte[][] args = Stream.of("json.get", "k", "$[?" + "(".repeat(300))
+                .map(word -> word.getBytes(StandardCharsets.US_ASCII))
+                .toArray(byte[][]::new);
+        Command get = JsonCommands.commands().stream()
+                .filter(command -> command.name().equals("json.get"))
+                .findFirst()
+                .orElseThrow();
+        List<String> errors = new ArrayList<>();
+        new RowPrefetcher(server.context()).load(new DryRun(DryRun.ALL, batch -> {
+            Call call = new Call(batch, 0, args, null);
+            errors.add(assertThrows(CommandException.class, () -> get.handler().run(call))
+                    .reply());
+        }));
+        assertEquals(List.of("ERR the path has more than 256 steps and parentheses"), errors);
+    }
+
+    /** The strings are an accented letter, an Arabic digit, a no-break space and a hyphen. */
+    @Test
+    void matchesUnicodeClassesAndRefusesWritesThatMayDiffer() throws IOException {
+        String refused = "-ERR a write cannot use a regular expression that Redis may read differently";
+        check("""
+                JSON.SET k $ [{`s`:`\\u00e9`,`n`:0},{`s`:`\\u0663`,`n`:1},{`s`:`\\u00a0`,`n`:2},{`s`:`-`,`n`:3}] => +OK
+                JSON.GET k $[?@.s=~'(?i)^\\w$'].n => [0,1]
+                JSON.GET k $[?@.s=~'\\W'].n => [2,3]
+                JSON.GET k $[?@.s=~'\\d'].n => [1]
+                JSON.GET k $[?@.s=~'[\\D]'].n => [0,2,3]
+                JSON.GET k $[?@.s=~'\\s'].n => [2]
+                JSON.GET k $[?@.s=~'(?i)\\S'].n => [0,1,3]
+                JSON.GET k $[?@.s=~'[^]\\s[:punct:]]'].n => [0,1]
+                JSON.GET k $[?@.s=~'[\\w-]'].n => [0,1,3]
+                JSON.DEL k $[?@.s=~'\\b'] => REFUSED
+                JSON.DEL k $[?@.s=~'[\\W]'] => REFUSED
+                JSON.DEL k $[?@.s=~'\\u00e9'] => REFUSED
+                JSON.DEL k $[?@.s=~'[a-z&&b]'] => REFUSED
+                JSON.DEL k $[?@.s=~'^\\w{1,2}$'] => :2
+                JSON.DEL k $[?@.n==3&&@.s=~'\\B'] => :1
+                """.replace("REFUSED", refused));
     }
 
     /** These commands leave the event loop, and are retried with a heap reservation. */

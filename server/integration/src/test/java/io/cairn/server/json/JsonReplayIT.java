@@ -89,6 +89,13 @@ class JsonReplayIT {
             assertEquals("", awaitApplied(primary, client));
             assertEquals("[1,2]", client.text("JSON.GET", "saved"));
             assertEquals(26_003, client.text("JSON.GET", "deep").length());
+
+            primary.send("JSON.SET words $ [`\\u00e9`,`-`,`\\u00e9-`]");
+            primary.send("JSON.DEL words $[?@=~'^\\w$']");
+            assertEquals("", awaitApplied(primary, client));
+            assertEquals("\"-\"", client.text("JSON.GET", "words", "[0]"));
+            primary.send("JSON.DEL words $[?@=~'\\b-']");
+            assertEquals("json.del", awaitApplied(primary, client).toLowerCase(Locale.ROOT));
         }
     }
 

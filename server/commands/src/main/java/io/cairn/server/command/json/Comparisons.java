@@ -24,6 +24,7 @@ final class Comparisons {
     private final Document document;
     private final Work work;
     private @Nullable Regex lastRegex;
+    private boolean isExact = true;
 
     Comparisons(Document document, Work work) {
         this.document = document;
@@ -33,6 +34,11 @@ final class Comparisons {
     /** Returns the steps to scan a value's stored text, or to find an item in it. */
     static long steps(JsonValue value) {
         return value.isPaged() ? PAGE_STEPS : 1 + value.length() / Work.BYTES_PER_STEP;
+    }
+
+    /** Returns whether Redis is known to agree with the results of all regular expressions so far. */
+    boolean isExact() {
+        return isExact;
     }
 
     /** Evaluates a filter's comparison. Missing operands and values of different kinds are only unequal. */
@@ -119,7 +125,9 @@ final class Comparisons {
         if (lastRegex == null || !lastRegex.hasSource(source)) {
             lastRegex = new Regex(source, work);
         }
-        boolean isFound = lastRegex.isFoundIn(utf8(string, heap), work);
+        byte[] text = utf8(string, heap);
+        boolean isFound = lastRegex.isFoundIn(text, work);
+        isExact &= lastRegex.isExactFor(text);
         heap.release();
         return isFound;
     }

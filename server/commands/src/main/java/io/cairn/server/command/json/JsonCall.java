@@ -55,7 +55,7 @@ final class JsonCall {
         }
         byte[] text = call.arg(index);
         work.reserve((long) PATH_HEAP_FACTOR * Math.min(text.length, PathParser.MAX_BYTES));
-        JsonPath path = PathParser.parse(text, !work.isReplayed());
+        JsonPath path = PathParser.parse(text, work.isLimited());
         valkey.parsed(text, path);
         return path;
     }
@@ -65,7 +65,7 @@ final class JsonCall {
         byte[] text = call.arg(index);
         work.spend(text.length / PARSED_BYTES_PER_STEP);
         try {
-            return TextParser.parse(text, work.isReplayed() ? Integer.MAX_VALUE : Work.MAX_DEPTH, work::reserve);
+            return TextParser.parse(text, work.isLimited() ? Work.MAX_DEPTH : Integer.MAX_VALUE, work::reserve);
         } catch (InvalidJsonException e) {
             throw new CommandException(e.problem());
         }

@@ -14,8 +14,14 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the calling thread.</i>
  */
 final class Regex {
-    /** The largest expression of a client, with its counted repetitions written out. RE2/J has no such limit. */
-    static final int MAX_SIZE = 4096;
+    /**
+     * The largest expression of a client, with its counted repetitions written out. RE2/J has no such limit, and it
+     * recurses once for each instruction that consumes no text, so this also bounds the stack.
+     */
+    static final int MAX_SIZE = 2048;
+
+    /** RE2/J compiles groups recursively, with large stack frames. */
+    private static final int MAX_NESTING = 250;
 
     /** Redis treats an expression of about this size as invalid too. */
     private static final int MAX_REPLAYED_SIZE = 1 << 20;
@@ -28,11 +34,12 @@ final class Regex {
     private static final Pattern CHARACTER = Pattern.compile("(?s)\\\\x\\{0*([0-9a-fA-F]{1,6})\\}|\\\\?(.)");
 
     private static final int COMPILE_STEPS = 32;
-    private static final int MAX_COUNT = 1000;
+    private static final int GROUP_SIZE = 3;
     private static final long SATURATED = Integer.MAX_VALUE;
 
     private final String source;
     private final long size;
+    private final RegexDialect dialect;
     private final @Nullable Pattern pattern;
 
     Regex(String source, Work work) {
@@ -43,7 +50,10 @@ final class Regex {
         if (IGNORES_CASE.matcher(source).find() && coversUnfoldable(source)) {
             throw new CommandException("ERR a regular expression that ignores case cannot cover U+1C80 to U+1C88");
         }
-        this.pattern = size > MAX_REPLAYED_SIZE ? null : compile(source);
+        this.dialect = new RegexDialect(size > MAX_REPLAYED_SIZE ? "" : source);
+        String translated = dialect.translated();
+        work.search((long) translated.length() * COMPILE_STEPS);
+        this.pattern = size > MAX_REPLAYED_SIZE ? null : compile(translated);
     }
 
     private static @Nullable Pattern compile(String source) {
@@ -81,6 +91,11 @@ final class Regex {
         return pattern != null && pattern.matcher(utf8).find();
     }
 
+    /** Returns whether Redis is known to give the same result. It accepts some expressions that RE2/J does not. */
+    boolean isExactFor(byte[] utf8) {
+        return pattern != null && dialect.isExactFor(utf8);
+    }
+
     /** Returns an upper bound on the length of an expression whose counted repetitions are written out. */
     static long size(String source) {
         Deque<Long> outer = new ArrayDeque<>();
@@ -88,13 +103,20 @@ final class Regex {
         long last = 0; // Of the part that a repetition would apply to.
         for (int at = 0; at < source.length(); at++) {
             char c = source.charAt(at);
-            int count = c == '{' ? count(source, at) : -1;
+            int count = c == '{' ? RegexDialect.count(source, at) : -1;
             if (count >= 0) {
-                size = Math.min(SATURATED, size + last * count);
-                last = Math.min(SATURATED, last * (count + 1));
+                // RE2/J reads some of these, such as {,}, as literals, so their text counts too.
+                String bounds = source.substring(at, source.indexOf('}', at) + 1);
+                long copy = last + (bounds.indexOf(',') >= 0 ? 1 : 0); // An optional copy needs a branch.
+                size = Math.min(SATURATED, size + copy * count + bounds.length());
+                last = Math.min(SATURATED, Math.max(copy, 1) * (count + 1));
+                at += bounds.length() - 1;
             } else if (c == '(') {
+                if (outer.size() == MAX_NESTING) {
+                    return SATURATED;
+                }
                 outer.push(size);
-                size = 1;
+                size = GROUP_SIZE;
             } else if (c == ')' && !outer.isEmpty()) {
                 // A group that only sets flags is no operand, so a repetition after it applies to the part before it.
                 last = Math.max(size, last);
@@ -105,7 +127,6 @@ final class Regex {
                 size = Math.min(SATURATED, size + end - at);
                 at = end - 1;
             }
-            at = count >= 0 ? source.indexOf('}', at) : at;
         }
         return size + outer.stream().mapToLong(Long::longValue).sum();
     }
@@ -115,38 +136,16 @@ final class Regex {
         return "?*+imsU-".indexOf(source.charAt(at)) >= 0;
     }
 
-    /** Returns the larger bound of the repetition that starts at a brace, less one, or -1 if it is none. */
-    private static int count(String source, int brace) {
-        int largest = 0;
-        int number = 0;
-        for (int at = brace + 1; at < source.length(); at++) {
-            char c = source.charAt(at);
-            if (c == '}') {
-                return Math.max(0, largest - 1);
-            }
-            if (c != ',' && (c < '0' || c > '9')) {
-                break;
-            }
-            number = c == ',' ? 0 : Math.min(MAX_COUNT, 10 * number + c - '0');
-            largest = Math.max(largest, number);
-        }
-        return -1;
-    }
-
     /** Skips one character, an escape, quoted text or a character class, in which parentheses have no meaning. */
     private static int endOfAtom(String source, int from) {
-        if (source.startsWith("\\Q", from)) {
-            int end = source.indexOf("\\E", from + 2);
-            return end < 0 ? source.length() : end + 2;
-        }
         if (source.charAt(from) != '[') {
-            return from + (source.charAt(from) == '\\' ? 2 : 1);
+            return source.charAt(from) == '\\' ? RegexDialect.endOfEscape(source, from) : from + 1;
         }
         int first = from + (source.startsWith("[^", from) ? 2 : 1);
         int at = first;
         while (at < source.length() && at - from <= MAX_SIZE && (source.charAt(at) != ']' || at == first)) {
-            int named = source.startsWith("[:", at) ? source.indexOf(":]", at) : -1;
-            at = named >= 0 ? named + 2 : at + (source.charAt(at) == '\\' ? 2 : 1);
+            int named = RegexDialect.endOfNamedClass(source, at);
+            at = named >= 0 ? named : at + (source.charAt(at) == '\\' ? 2 : 1);
         }
         return at + 1;
     }

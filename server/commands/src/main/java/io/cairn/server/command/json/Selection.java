@@ -67,6 +67,11 @@ final class Selection {
         return isPortable;
     }
 
+    /** Returns whether Redis is known to select the same values. */
+    boolean isExact() {
+        return comparisons.isExact();
+    }
+
     /** Applies the steps from {@code next} on to a value. Returns false if the visitor wants no more. */
     private boolean visit(JsonValue value, List<Step> steps, int next, Visitor visitor) {
         if (next == steps.size()) {

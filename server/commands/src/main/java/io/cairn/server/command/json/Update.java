@@ -6,6 +6,7 @@ import io.cairn.engine.types.json.Document;
 import io.cairn.engine.types.json.DocumentEditor;
 import io.cairn.engine.types.json.JsonValue;
 import io.cairn.server.command.Call;
+import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,6 +73,9 @@ final class Update {
     List<Match> matches(JsonPath path) {
         Selection selection = new Selection(document, json.work);
         List<Match> matches = selection.matches(path, Integer.MAX_VALUE);
+        if (!selection.isExact()) { // Cairn thus never logs such a command, and a replica of Redis reports it.
+            throw new CommandException("ERR a write cannot use a regular expression that Redis may read differently");
+        }
         json.valkey.selected(selection);
         return matches;
     }

@@ -42,9 +42,14 @@ final class Work {
         return call.caller() == null || call.batch().mode().isStreaming();
     }
 
+    /** Returns whether the limits for clients apply. A dry run has no caller, but may be that of a client's command. */
+    boolean isLimited() {
+        return !isReplayed() || call.batch().isDryRun();
+    }
+
     /** Throws an error with the given text if a client's command exceeds a limit. */
     void limit(long amount, long max, String error) {
-        if (amount > max && !isReplayed()) {
+        if (amount > max && isLimited()) {
             throw new CommandException(error);
         }
     }
