@@ -497,7 +497,7 @@ final class Loop {
         unsentBytes = 0;
         try {
             commit();
-            gate.endBatch(hasWritten && ready.isEmpty() && unfinished.isEmpty());
+            gate.endBatch(hasWritten && !hasReady());
             hasWritten = false;
         } finally {
             endScheduled = wasScheduled;
