@@ -127,7 +127,8 @@ final class HeldStripes {
      *
      * <p>An event loop waits for another event loop until that has committed, but for a disk thread only as long as a
      * batch without disk reads would take. Not waiting at all would send every later batch that needs the key to the
-     * disk threads too.
+     * disk threads too. The same limit applies to the reservation of a writer that a disk thread has delayed, because
+     * that writer has left its event loop and may need this one to continue.
      */
     private final class Wait implements StripeQueue.Attempt {
         private final int stripe;
@@ -157,7 +158,7 @@ final class HeldStripes {
             }
             if (mode == LockMode.EXCLUSIVE) {
                 stripes.reserve(stripe);
-            } else if (stripes.awaitsWriter(stripe)) {
+            } else if (stripes.awaitsWriter(stripe) && !(isOnLoop && isHolderSlow())) {
                 return yieldToWriter();
             }
             reservationEndNanos = 0;

@@ -115,12 +115,19 @@ public final class Stripes {
             STATE.setRelease(states, stripe, (short) 0);
             return;
         }
-        while (!change(stripe, state, (state & HOLDERS) == 1 ? state & RESERVED : state - 1)) {
+        while (!change(stripe, state, withoutReader(state))) {
             state = state(stripe);
         }
     }
 
-    /** Whether a slow reader has joined since the stripe last had no readers. */
+    private static int withoutReader(int state) {
+        if ((state & HOLDERS) > 1) {
+            return state - 1;
+        }
+        return (state & RESERVED) == 0 ? 0 : state & (RESERVED | SLOW_READER);
+    }
+
+    /** Whether a slow reader has joined since the stripe was last free. A reservation preserves this. */
     public boolean hasSlowReader(int stripe) {
         return (state(stripe) & SLOW_READER) != 0;
     }
@@ -142,12 +149,19 @@ public final class Stripes {
 
     /** Whether a stripe is reserved and its last reader has left. */
     public boolean awaitsWriter(int stripe) {
-        return state(stripe) == RESERVED;
+        return awaitsWriterIn(state(stripe));
+    }
+
+    private static boolean awaitsWriterIn(int state) {
+        return (state & (SHARED | RESERVED)) == RESERVED;
     }
 
     /** Frees a stripe that {@link #awaitsWriter}, for example because the writer's client has disconnected. */
     public void cancelReservation(int stripe) {
-        change(stripe, RESERVED, 0);
+        int state = state(stripe);
+        if (awaitsWriterIn(state)) {
+            change(stripe, state, 0);
+        }
     }
 
     private int state(int stripe) {

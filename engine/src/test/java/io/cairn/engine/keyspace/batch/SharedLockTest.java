@@ -113,11 +113,37 @@ class SharedLockTest {
     }
 
     @Test
+    void eventLoopOutlastsAReservationIfNoReaderWasOnADiskThread() {
+        CommittableBatch loop = new CommittableBatch(context, false);
+        loop.begin(NOW);
+        assertNotNull(loop.read(0, KEY));
+        assertNotNull(begin(NOW).tryLockAll(KEYS));
+        loop.commit();
+        loop.begin(NOW);
+        assertNull(loop.tryLockAll(KEYS, LockMode.SHARED));
+    }
+
+    @Test
     void eventLoopDoesNotWaitForAReaderOnADiskThread() {
         reader();
         CommittableBatch loop = new CommittableBatch(context, false);
         loop.begin(NOW);
         assertNotNull(loop.tryLockAll(KEYS));
+    }
+
+    /** That writer has left its event loop, and may need this very loop to return. */
+    @Test
+    void eventLoopDoesNotWaitForAWriterThatADiskThreadHasDelayed() {
+        CommittableBatch early = reader();
+        CommittableBatch loop = new CommittableBatch(context, false);
+        loop.begin(NOW);
+        assertNotNull(loop.tryLockAll(KEYS));
+        early.commit();
+        assertNotNull(loop.tryLockAll(KEYS, LockMode.SHARED), "the event loop waited until the reservation had ended");
+        assertEquals(LockMode.SHARED, missingLock(begin(NOW)), "the stripe is still reserved");
+        assertNull(loop.tryLockAll(KEYS));
+        loop.commit();
+        reader();
     }
 
     /** The first reader's batch may take effect only at its commit, and no client may see the key expired before. */

@@ -129,7 +129,7 @@ class KeyspaceLockInterleavingTest {
         @Validate
         public void nothingButAReservationRemains() {
             assertTrue(stripes.isAvailable(0, LockMode.EXCLUSIVE));
-            assertFalse(stripes.hasSlowReader(0));
+            assertTrue(!stripes.hasSlowReader(0) || stripes.awaitsWriter(0));
             assertTrue(stripes.isAvailable(0, LockMode.SHARED) != stripes.awaitsWriter(0));
         }
 
