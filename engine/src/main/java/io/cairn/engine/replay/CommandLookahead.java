@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * misses of a group overlap, whereas commands that run one by one spend most of their time waiting for main memory.
  *
  * <p>The caller sees what {@link WalCommands} would return: invalid bytes are reported only after the commands before
- * them. A group never extends beyond the reader's buffer, which bounds its heap.
+ * them. Only the first command of a group can extend beyond the reader's buffer, which bounds the heap of the others.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -30,7 +30,6 @@ public final class CommandLookahead {
     private final RowFetch keys;
     private final ElementFetch elements;
     private final Queue<Decoded> group = new ArrayDeque<>(GROUP_COMMANDS);
-    private @Nullable ProtocolException failure; // follows the group
     private long position;
 
     /** Creates a reader that consumes {@code commands}, which the caller still has to close. */
@@ -75,19 +74,12 @@ public final class CommandLookahead {
     }
 
     private void decodeGroup(long maxHeapBytes) throws IOException {
-        if (failure != null) {
-            throw failure;
-        }
         byte[][] args = commands.next(maxHeapBytes);
-        try {
-            while (args != null) {
-                group.add(new Decoded(args, commands.position()));
-                // The applier selects the next database before another group is prefetched.
-                boolean isLast = group.size() == GROUP_COMMANDS || ControlCommand.of(args) == ControlCommand.SELECT;
-                args = isLast ? null : commands.nextBuffered(maxHeapBytes);
-            }
-        } catch (ProtocolException e) {
-            failure = e;
+        while (args != null) {
+            group.add(new Decoded(args, commands.position()));
+            // The applier selects the next database before another group is prefetched.
+            boolean isLast = group.size() == GROUP_COMMANDS || ControlCommand.of(args) == ControlCommand.SELECT;
+            args = isLast ? null : commands.nextBuffered(maxHeapBytes);
         }
     }
 

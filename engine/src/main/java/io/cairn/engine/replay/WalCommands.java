@@ -98,10 +98,24 @@ public final class WalCommands implements Closeable {
         return next();
     }
 
-    /** Like {@link #next(long)}, but returns null instead of reading more input. */
+    /**
+     * Returns the next command if it is completely buffered, valid and within the limit. Otherwise it consumes nothing and
+     * returns null, so that {@link #next(long)} decides with the limit that applies by then.
+     */
     byte @Nullable [][] nextBuffered(long maxHeapBytes) {
-        decoder.failAbove(maxHeapBytes);
-        return decoder.next(buffer);
+        int start = buffer.position();
+        byte[][] args;
+        try {
+            decoder.failAbove(maxHeapBytes);
+            args = decoder.next(buffer);
+        } catch (ProtocolException e) {
+            args = null; // next() reports it
+        }
+        if (args == null) {
+            decoder.abandon();
+            buffer.position(start);
+        }
+        return args;
     }
 
     /** Skips an AOF annotation line such as {@code #TS:1700000000}, and returns whether there was one. */

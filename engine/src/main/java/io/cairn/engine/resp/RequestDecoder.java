@@ -194,8 +194,9 @@ public final class RequestDecoder {
         return grantedBytes;
     }
 
-    /** Discards the current request of a client that is no longer served. */
+    /** Discards the current request, so that the next input is taken as the start of a request. */
     public void abandon() {
+        searched = 0;
         args = NO_ARGS;
         body = NOTHING;
         heapBytes = 0;

@@ -2,6 +2,8 @@ package io.cairn.engine.replay;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
@@ -9,6 +11,7 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestEncoder;
+import io.cairn.engine.resp.RequestTooLargeException;
 import io.cairn.testing.Seeded;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -19,6 +22,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Looking ahead changes neither the commands of a log, nor their positions, nor the place of an error. */
 class CommandLookaheadTest {
@@ -51,6 +56,28 @@ class CommandLookaheadTest {
                     found.add(e.toString());
                 }
                 assertEquals(expected, found);
+            }
+        }
+    }
+
+    /** The limit shrinks with each command of a transaction, and is restored after it. */
+    @ParameterizedTest
+    @CsvSource({"1000, 10000, true", "10000, 1000, false"})
+    void largeCommandHasTheLimitOfItsOwnCall(long earlierLimit, long ownLimit, boolean fits, @TempDir Path directory)
+            throws IOException {
+        ByteArrayOutputStream log = new ByteArrayOutputStream();
+        log.writeBytes(RequestEncoder.encode("SET", "small", "v"));
+        log.writeBytes(RequestEncoder.encode("SET", "large", "v".repeat(5000)));
+        SimpleCommands executor = new SimpleCommands();
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), executor, SnapshotSource.NONE);
+                WalCommands reader = reader(log.toByteArray(), 500)) {
+            CommandLookahead ahead = new CommandLookahead(reader, engine.context(), executor);
+            assertNotNull(ahead.next(0, earlierLimit));
+            if (fits) {
+                assertNotNull(ahead.next(0, ownLimit));
+                assertEquals(log.size(), ahead.position());
+            } else {
+                assertThrows(RequestTooLargeException.class, () -> ahead.next(0, ownLimit));
             }
         }
     }
