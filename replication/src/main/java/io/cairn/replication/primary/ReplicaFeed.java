@@ -386,12 +386,11 @@ public final class ReplicaFeed {
     }
 
     /**
-     * Waits briefly until the connection's thread has sent new data to a replica on this host. For a remote replica the
+     * Waits briefly until the connection's thread has sent the WAL up to a position to a replica on this host. For a remote replica the
      * hand-off takes less time than the network hop by which the stream is ahead of a client. May be called from any
      * thread.
      */
-    void awaitSent() {
-        long target = wal.replicable();
+    void awaitSent(long target) {
         if (state == State.ONLINE && pumpedTo < target && peer.isLocal() && !peer.isCurrentThread()) {
             wake(); // after a sync, the caller may have been notified before this feed
             pumps.await(() -> pumpedTo < target);

@@ -547,10 +547,11 @@ public final class ReplicaFeeds {
         if (feeds.isEmpty()) {
             return;
         }
-        // All of this thread's feeds come first, because another loop may be waiting for them.
+        // A loop waits only for a position that its own feeds have reached, so two loops never wait for each other.
+        long target = engine.wal().replicable();
         feeds.forEach(ReplicaFeed::sendIfOnThread);
         if (mayWait && engine.context().committed().required() == 0) { // otherwise the replies wait anyway
-            feeds.forEach(ReplicaFeed::awaitSent);
+            feeds.forEach(feed -> feed.awaitSent(target));
         }
     }
 

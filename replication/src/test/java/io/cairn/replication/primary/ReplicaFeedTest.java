@@ -53,6 +53,8 @@ class ReplicaFeedTest {
         boolean closed;
         boolean isCurrentThread;
         long streamBytes;
+        int waits; // only a thread that is about to wait asks whether the peer is local
+        Runnable onRegion = () -> {};
 
         void runUntil(BooleanSupplier reached) {
             while (!reached.getAsBoolean()) {
@@ -73,6 +75,7 @@ class ReplicaFeedTest {
         @Override
         public void send(Region region) {
             streamBytes += region.length();
+            onRegion.run();
             try {
                 region.release();
             } catch (IOException e) {
@@ -111,6 +114,7 @@ class ReplicaFeedTest {
 
         @Override
         public boolean isLocal() {
+            waits++;
             return true;
         }
 
@@ -347,6 +351,37 @@ class ReplicaFeedTest {
             peer.runTasks();
             assertEquals(engine.offset(), peer.streamBytes);
             feed.onClosed();
+        }
+    }
+
+    /** Two loops that have each sent their own feed would otherwise wait for each other until the timeout. */
+    @Test
+    void loopDoesNotWaitForAWriteThatWasCommittedWhileItWasSending() throws IOException {
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE)) {
+            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
+            Peer own = new Peer();
+            Peer other = new Peer();
+            own.writable = true;
+            own.isCurrentThread = true;
+            other.writable = true;
+            String id = engine.identity().id();
+            ReplicaFeed ownFeed = feeds.accept(own, ReplicaHello.NONE, id, 1);
+            ReplicaFeed otherFeed = feeds.accept(other, ReplicaHello.NONE, id, 1);
+            assertNotNull(ownFeed);
+            assertNotNull(otherFeed);
+            write(engine, 1);
+            other.runTasks();
+            own.onRegion = () -> {
+                own.onRegion = () -> {};
+                write(engine, 1);
+            };
+            feeds.sendBeforeReplies(true);
+            assertTrue(other.streamBytes < engine.offset());
+            assertEquals(0, other.waits);
+            feeds.sendBeforeReplies(true);
+            assertEquals(1, other.waits);
+            ownFeed.onClosed();
+            otherFeed.onClosed();
         }
     }
 
