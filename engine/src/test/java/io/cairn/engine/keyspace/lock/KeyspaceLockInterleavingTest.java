@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.interleaving.ModelCheck;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jetbrains.lincheck.datastructures.BooleanGen;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
 import org.jetbrains.lincheck.datastructures.ThreadIdGen;
@@ -101,7 +102,7 @@ class KeyspaceLockInterleavingTest {
         private final AtomicInteger writers = new AtomicInteger();
 
         @Operation
-        public void read(@Param(name = "thread") int thread, boolean upgrades) {
+        public void read(@Param(name = "thread") int thread, @Param(gen = BooleanGen.class) boolean upgrades) {
             if (!stripes.tryShare(0, upgrades)) {
                 stripes.cancelReservation(0);
                 return;
