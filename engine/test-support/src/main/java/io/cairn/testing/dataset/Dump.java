@@ -182,6 +182,7 @@ public final class Dump implements EntrySink {
                 }
                 sink.end();
             }
+            default -> throw new AssertionError("unexpected value of type " + entry.type());
         }
     }
 
