@@ -3,8 +3,9 @@ package io.cairn.embedded;
 import io.cairn.wal.LocalFiles;
 import java.io.Closeable;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -60,15 +61,16 @@ public final class EmbeddedCairn implements Closeable {
     /** Calls {@code Instance.start} across the border of the class loaders. */
     private Closeable startInstance(boolean isCluster, Runnable stop) throws IOException {
         try {
-            Method start = PrivateLoader.load("io.cairn.embedded.Instance")
-                    .getDeclaredMethod(
-                            "start", List.class, Path.class, boolean.class, LongSupplier.class, Runnable.class);
-            start.setAccessible(true);
+            Class<?> instance = PrivateLoader.load("io.cairn.embedded.Instance");
+            MethodType type = MethodType.methodType(
+                    instance, List.class, Path.class, boolean.class, LongSupplier.class, Runnable.class);
+            MethodHandle start = MethodHandles.privateLookupIn(instance, MethodHandles.lookup())
+                    .findStatic(instance, "start", type);
             LongSupplier ahead = aheadMillis::get;
-            return (Closeable) start.invoke(null, directives, directory, isCluster, ahead, stop);
-        } catch (InvocationTargetException e) {
-            throw Lifecycle.unwrap(e);
-        } catch (ReflectiveOperationException e) {
+            return (Closeable) start.invoke(directives, directory, isCluster, ahead, stop);
+        } catch (IOException | RuntimeException | Error e) {
+            throw e;
+        } catch (Throwable e) {
             throw new LinkageError("the jar of cairn-embedded is incomplete", e);
         }
     }

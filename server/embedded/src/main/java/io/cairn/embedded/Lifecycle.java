@@ -62,19 +62,14 @@ final class Lifecycle<T extends Closeable> {
             return started.join();
         } catch (CompletionException e) {
             Threads.join(thread);
-            throw unwrap(e);
+            if (e.getCause() instanceof IOException cause) {
+                throw cause;
+            }
+            if (e.getCause() instanceof Error cause) {
+                throw cause;
+            }
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }
-    }
-
-    /** Unwraps what a starter has thrown: throws it if it is unchecked, and returns it otherwise. */
-    static IOException unwrap(Exception wrapper) {
-        if (wrapper.getCause() instanceof Error cause) {
-            throw cause;
-        }
-        if (wrapper.getCause() instanceof RuntimeException cause) {
-            throw cause;
-        }
-        return wrapper.getCause() instanceof IOException cause ? cause : new IOException(wrapper);
     }
 
     private void run(Starter<T> starter) {
