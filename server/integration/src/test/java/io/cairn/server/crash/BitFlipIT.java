@@ -121,7 +121,9 @@ final class BitFlipIT {
             try (RunningServer server = start(data, engine);
                     RespClient client = new RespClient(server.port())) {
                 model.writeAll(client);
-                server.context().keyspace().diskStore().compact();
+                if (engine.equals("rocksdb")) {
+                    server.context().keyspace().diskStore().compact();
+                }
                 for (int round = 0; round < 2; round++) {
                     server.context().keyspace().flush();
                     model.writeSome(client, round);
