@@ -264,7 +264,8 @@ final class Redis88IT {
     void refusesAnArrayPayloadWithTheNameOfItsKey() {
         createArrays();
         String reply = copy(peer, cairn, "array").toString();
-        assertTrue(reply.startsWith("-ERR Bad data format: the value for key array is an array"), reply);
+        assertEquals(
+                "-ERR Bad data format: the value for key array is of a type that Cairn does not support: array", reply);
         assertEquals(0L, run(cairn, "DBSIZE"));
     }
 

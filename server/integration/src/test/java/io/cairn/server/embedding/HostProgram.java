@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.logging.LogManager;
 import java.util.stream.Stream;
 
 /** The programs that {@link HostProcessIT} runs in a JVM of their own. A failed assertion makes the exit status 1. */
@@ -48,6 +49,7 @@ final class HostProgram {
 
     private static void cycles(int count) throws Exception {
         ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class);
+        LogManager.getLogManager(); // TLS initializes it, and the JDK then registers a shutdown hook of its own
         List<Object> state = globalState();
         List<String> threads = javaThreads();
         for (int i = 0; i < WARM_UP_CYCLES; i++) {
