@@ -598,6 +598,8 @@
               <cairn.long>${cairn.long}</cairn.long>
               <cairn.root>${maven.multiModuleProjectDirectory}</cairn.root>
               <java.io.tmpdir>${project.build.directory}/tmp</java.io.tmpdir>
+              <!-- Main sets this for a server process. The JDK reads it once, possibly before a test starts its server. -->
+              <jdk.tls.server.disableExtensions>server_name</jdk.tls.server.disableExtensions>
             </systemPropertyVariables>
             <!-- In this order the long crash tests start early, and short tests come last. Methods keep JUnit's order. -->
             <runOrder>alphabetical</runOrder>

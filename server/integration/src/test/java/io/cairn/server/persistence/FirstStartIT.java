@@ -260,8 +260,8 @@ final class FirstStartIT {
 
     @Test
     void refusesUnsupportedCommandsByName() throws IOException {
-        Path file = write("appendonly.aof", FIRST, request("JSON.SET", "k", "$", "1"), LAST);
-        assertRefused(file, file.toString(), "position " + FIRST.length(), "JSON.SET");
+        Path file = write("appendonly.aof", FIRST, request("TS.ADD", "k", "1", "1"), LAST);
+        assertRefused(file, file.toString(), "position " + FIRST.length(), "TS.ADD");
     }
 
     @Test

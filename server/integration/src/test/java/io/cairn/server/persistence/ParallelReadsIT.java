@@ -254,7 +254,7 @@ final class ParallelReadsIT {
             LockSupport.parkNanos(100_000);
         });
         client.succeed("DEBUG", "SET-ACTIVE-EXPIRE", 1);
-        await("the keys have expired", () -> client.call("DBSIZE").equals(3L + KEYS));
+        await("the keys have expired", () -> client.call("DBSIZE").equals(4L + KEYS));
         await("the rows are collected", () -> !hasGarbage());
         assertEquals(Set.of(true, false), ofKeys);
     }

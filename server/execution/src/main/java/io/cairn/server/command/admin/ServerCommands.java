@@ -135,7 +135,12 @@ public final class ServerCommands {
             } else if (call.is(i, "now")) {
                 now = true;
             } else if (call.is(i, "failover")) {
-                if (!call.batch().hasSlots()) {
+                // The batch of this command has not begun, so it has no keyspace of its own.
+                if (!CommittableBatch.of(call.batch())
+                        .context()
+                        .keyspace()
+                        .state()
+                        .hasSlots()) {
                     throw new CommandException("ERR SHUTDOWN FAILOVER is only supported in cluster mode.");
                 }
                 failover = true;
