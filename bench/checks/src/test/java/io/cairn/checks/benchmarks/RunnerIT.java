@@ -75,9 +75,17 @@ class RunnerIT {
 
     @Test
     void reconnectsReplicasWithoutFullResync() throws Exception {
-        String printed = run("partial --megabytes 3 --rounds 1 --stopped 1");
+        String printed = run("partial --megabytes 3 --rounds 1 --stopped 1 --keys 0 --reads 0");
         assertEquals(4, count(printed, "1 of 1"), printed);
         assertEquals(4, count(printed, "(cut|killed) +3 "), printed); // the megabytes sent
+    }
+
+    @Test
+    void measuresApplyRatesAndStaleReads() throws Exception {
+        String printed =
+                run("partial --pairs cairn-cairn --megabytes 0 --rounds 1 --keys 2000 --workloads ZADD --reads 50");
+        assertTrue(printed.matches("(?s).*Missed writes to hot data\n.* ZADD +[1-9].*"), printed);
+        assertTrue(printed.contains("Reads from an idle replica after a write"), printed);
     }
 
     @Test
