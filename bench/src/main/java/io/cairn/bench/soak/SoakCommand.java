@@ -14,6 +14,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalTime;
 import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -45,7 +48,7 @@ import redis.clients.jedis.Jedis;
         description = {
             "Runs three nodes with more data than memory, with mixed types, expiry, backups and failovers.",
             "The exit status is 0 if resource usage levels off, requests never stall for a minute, no acknowledged"
-                    + " write of a string is lost, no node crashes or logs an error, the replicas are equal, and a"
+                    + " write of a string is lost, no node crashes or logs an unexpected error, the replicas are equal, and a"
                     + " restore matches the primary. It needs cc, the permission to create cgroups, and disk space for"
                     + " about seven times the data."
         })
@@ -53,6 +56,9 @@ public final class SoakCommand implements Callable<Integer> {
     private static final long DEFAULT_MEGABYTES = 320;
     private static final Pattern LOG_PROBLEM =
             Pattern.compile("\\S+ \\S+ (WARN|ERROR) +.+? ([A-Z]\\w+ .*?)( \\w+=.*)?");
+
+    /** The error that a primary is expected to log when its disk hangs. */
+    private static final String STEP_DOWN = "ERROR StepDown unable to write";
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -93,6 +99,7 @@ public final class SoakCommand implements Callable<Integer> {
     private Path directory = Path.of("");
     private final Set<String> failures = new ConcurrentSkipListSet<>();
     private final Resources resources = new Resources();
+    private int hungDisks;
 
     @FunctionalInterface
     private interface Step {
@@ -173,6 +180,7 @@ public final class SoakCommand implements Callable<Integer> {
             if (System.nanoTime() - started > failovers * failoverNanos + failoverNanos / 2) {
                 Failover kind = Failover.values()[failovers++ % Failover.values().length];
                 String name = "failover " + failovers + " (" + kind + ")";
+                hungDisks += kind == Failover.HUNG_DISK ? 1 : 0;
                 attempt(name, () -> print("%s: %s", name, shard.failOver(kind)));
             }
             attempt("sampling", () -> sample(shard, client));
@@ -286,9 +294,13 @@ public final class SoakCommand implements Callable<Integer> {
             }
         }
         messages.forEach((message, count) -> print("%d times %s", count, message));
-        messages.keySet().stream()
-                .filter(message -> message.startsWith("ERROR"))
-                .forEach(this::fail);
+        List<String> errors = new ArrayList<>();
+        messages.forEach((message, count) -> errors.addAll(Collections.nCopies(count, message)));
+        errors.removeIf(message -> !message.startsWith("ERROR"));
+        if (errors.stream().filter(message -> message.startsWith(STEP_DOWN)).count() <= hungDisks) {
+            errors.removeIf(message -> message.startsWith(STEP_DOWN));
+        }
+        errors.forEach(this::fail);
         print("%d full resyncs, %d OOM kills", shard.fullResyncs(), shard.oomKills());
         if (shard.oomKills() > 0) {
             fail("the kernel killed a node at its memory limit");

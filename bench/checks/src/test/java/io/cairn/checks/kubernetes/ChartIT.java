@@ -75,8 +75,13 @@ class ChartIT {
                 upgrade(release, writer);
                 restartAll(release, writer);
                 Pod pod = writer.primary();
-                Await.awaitText("backup_last_status:ok", () -> Writer.text(writer.call(pod, "INFO", "persistence")));
-                assertTrue(writer.call(pod, "BACKUP", "FLUSH") instanceof Long);
+                // The status is also ok before the first base backup, which each of the restarts may have cancelled.
+                Await.await(() -> "a base backup\n" + release, () -> {
+                    String info = Writer.text(writer.call(pod, "INFO", "persistence"));
+                    return info.contains("backup_last_status:ok") && !info.contains("backup_last_time:0");
+                });
+                Object archived = writer.call(pod, "BACKUP", "FLUSH");
+                assertTrue(archived instanceof Long, () -> archived + "\n" + release);
                 Program verify = pod.exec("cairn", "backup", "verify", s3.url("db/cairn-0"));
                 assertEquals(0, verify.awaitExit(), verify::toString);
             }

@@ -78,13 +78,15 @@ final class PeersUnderLoadIT {
                 ours = startOurs("--replicaof", "127.0.0.1", Integer.toString(peer.port()));
                 load.run(theirs, COMMANDS);
                 awaitEqual(theirs, ours.port(), load);
+                // A FLUSHALL of the load aborts the peer's snapshot, so the first full resync may have been repeated.
+                String fullResyncs = Await.field(theirs.info("stats"), "sync_full");
 
                 ours.kill();
                 load.run(theirs, COMMANDS);
                 ours = startOurs("--replicaof", "127.0.0.1", Integer.toString(peer.port()));
                 load.run(theirs, COMMANDS);
                 awaitEqual(theirs, ours.port(), load);
-                assertEquals("1", Await.field(theirs.info("stats"), "sync_full"));
+                assertEquals(fullResyncs, Await.field(theirs.info("stats"), "sync_full"));
             }
             peer = restart(peer, server, "primary");
             try (RespClient theirs = new RespClient(peer.port());
