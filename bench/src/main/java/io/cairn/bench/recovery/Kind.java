@@ -14,7 +14,9 @@ enum Kind {
     /** Cairn in disk mode. */
     CAIRN,
     /** Redis, without its five-second delay before a diskless sync. */
-    REDIS;
+    REDIS,
+    /** The same with an AOF, so that it logs its writes as Cairn does. */
+    AOF;
 
     String text() {
         return name().toLowerCase(Locale.ROOT);
@@ -36,6 +38,9 @@ enum Kind {
             return ServerProcess.cairn(name, Scratch.root(), directory, port, directives);
         }
         List<String> all = new ArrayList<>(List.of("--save", "", "--repl-diskless-sync-delay", "0"));
+        if (this == AOF) {
+            Collections.addAll(all, "--appendonly", "yes", "--auto-aof-rewrite-percentage", "0");
+        }
         Collections.addAll(all, directives);
         return ServerProcess.peer(name, redis, directory, port, all.toArray(String[]::new));
     }

@@ -61,7 +61,8 @@ public final class PartialSyncCommand implements Callable<Integer> {
             names = "--pairs",
             split = ",",
             defaultValue = "cairn-cairn,cairn-redis,redis-redis",
-            description = "Primary and replica. Default: ${DEFAULT-VALUE}")
+            description =
+                    "Primary and replica, each cairn, redis, or aof for Redis with an AOF. Default: ${DEFAULT-VALUE}")
     private List<String> pairs = List.of();
 
     @Option(names = "--peer", description = "The Redis of cairn-peers, such as redis-8.6. Default: the one on the PATH")
