@@ -245,6 +245,8 @@ class JsonCommandsIT {
                 JSON.GET k FORMAT EXPAND $.a => *1 *1 *6 :2 ,3.5 s #t _ %1 b *0
                 JSON.GET k FORMAT EXPAND1 $.a[*] $.x => *2 *6 :2 ,3.5 `s` #t _ {`b`:[]} *0
                 JSON.ARRPOP k FORMAT EXPAND $.a => *1 %1 b *0
+                JSON.ARRPOP k FORMAT EXPAND $.a first => *1 _
+                JSON.ARRPOP k $.a 0 ignored => *1 2
                 """);
     }
 

@@ -100,6 +100,20 @@ class JsonReplayIT {
     }
 
     @Test
+    void popsTheLastElementIfRedisSendsAnInvalidIndex() throws IOException {
+        try (ScriptedPrimary primary = new ScriptedPrimary();
+                RunningServer replica = replicaOf(primary);
+                RespClient client = new RespClient(replica.port())) {
+            primary.accept(false, ID);
+            primary.send("JSON.SET k $ [1,2,3,4]");
+            primary.send("JSON.ARRPOP k $ first");
+            primary.send("JSON.ARRPOP k $ 0 ignored");
+            assertEquals("", awaitApplied(primary, client));
+            assertEquals("[2,3]", client.text("JSON.GET", "k"));
+        }
+    }
+
+    @Test
     void reportsTheCommandsThatValkeyExecutesDifferently() throws IOException {
         try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary);

@@ -5,9 +5,9 @@ import io.cairn.engine.types.json.JsonValue.Kind;
 import io.cairn.engine.types.json.TextParser.Parsed;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
+import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.LongUnaryOperator;
@@ -60,15 +60,18 @@ final class ArrayWrites {
         return Update.reply(path, results, NOT_AN_ARRAY);
     }
 
-    /** JSON.ARRPOP key [FORMAT format] [path [index]]. */
+    /**
+     * JSON.ARRPOP key [FORMAT format] [path [index]]. As in Redis, an index that is not an integer selects the last
+     * element, and further arguments are ignored.
+     */
     static Reply arrpop(JsonCall json) {
         Call call = json.call;
         boolean hasFormat = call.count() > 3 && call.is(2, "format") && Format.isOne(call, 3);
         Format format = hasFormat ? Format.parse(json, 3) : Format.STRING;
         int pathIndex = hasFormat ? 4 : 2;
-        json.requireAtMost(pathIndex + 2, "json.arrpop");
         JsonPath path = json.path(pathIndex);
-        long index = call.count() > pathIndex + 1 ? call.integer(pathIndex + 1) : -1;
+        boolean hasIndex = call.count() > pathIndex + 1;
+        long index = hasIndex ? Numbers.parseLongOr(call.arg(pathIndex + 1), -1) : -1;
         Update update = Update.existing(json);
         JsonReplies replies = new JsonReplies(update.document, json.work);
         List<@Nullable Reply> results = update.each(path, ArrayWrites::isArray, match -> {
@@ -83,10 +86,9 @@ final class ArrayWrites {
             update.edit().splice(match.path(), position, position + 1, List.of());
             return popped;
         });
-        if (update.finish("json.arrpop") && hasFormat) { // A Redis replica would reject FORMAT.
-            List<byte[]> effect = new ArrayList<>(Arrays.asList(call.args()));
-            effect.subList(2, 4).clear();
-            call.propagate(effect.toArray(byte[][]::new));
+        if (update.finish("json.arrpop") && (hasFormat || hasIndex)) { // A Redis replica would reject FORMAT.
+            byte[] pathText = call.count() > pathIndex ? call.arg(pathIndex) : new byte[] {'.'};
+            call.propagate(call.arg(0), call.arg(1), pathText, Numbers.bytes(index));
         }
         return format == Format.STRING ? Update.reply(path, results, NOT_AN_ARRAY) : Update.all(results);
     }
