@@ -80,7 +80,7 @@ public final class TextParser {
         CanonicalWriter writer = new CanonicalWriter(text.length, maxDepth, reserve, null);
         try {
             if (text.length > DECODED_AT_ONCE_BYTES) {
-                parse(new ByteArrayInputStream(text), writer);
+                parse(new ReservingInput(text, writer.text(), reserve), writer);
             } else {
                 CharBuffer chars = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(text));
                 JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), chars.array(), 0, chars.limit());
@@ -185,6 +185,39 @@ public final class TextParser {
     private static boolean fits(String digits) {
         BigInteger value = new BigInteger(digits);
         return value.bitLength() <= (value.signum() < 0 ? Long.SIZE - 1 : Long.SIZE);
+    }
+
+    /**
+     * Reserves heap for the longest run of input that has produced no output. Names and numbers are such runs, because
+     * Jackson reads them whole.
+     */
+    private static final class ReservingInput extends ByteArrayInputStream {
+        /** Such a token is copied several times, with two bytes for each character. */
+        private static final long HEAP_FACTOR = 10;
+
+        private final TextBuffer output;
+        private final LongConsumer reserve;
+        private int outputLength;
+        private int runStart;
+        private int longestRun = DECODED_AT_ONCE_BYTES;
+
+        ReservingInput(byte[] text, TextBuffer output, LongConsumer reserve) {
+            super(text);
+            this.output = output;
+            this.reserve = reserve;
+        }
+
+        @Override
+        public synchronized int read(byte[] target, int from, int length) {
+            if (output.length() != outputLength) {
+                outputLength = output.length();
+                runStart = pos;
+            } else if (pos - runStart > longestRun) {
+                reserve.accept(HEAP_FACTOR * (pos - runStart - longestRun));
+                longestRun = pos - runStart;
+            }
+            return super.read(target, from, length);
+        }
     }
 
     /** Receives the parts of a string. */

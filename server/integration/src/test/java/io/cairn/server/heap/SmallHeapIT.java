@@ -357,6 +357,18 @@ final class SmallHeapIT {
         }
     }
 
+    /** The parser streams strings, but holds several copies of a name or number. */
+    @Test
+    void refusesJsonNamesAndNumbersThatExceedTheHeap() throws IOException {
+        String digits = "1".repeat(7_000_000);
+        try (RespClient client = new RespClient(port)) {
+            assertExceedsBudget(client.call("JSON.SET", "k", "$", "{\"" + digits + "\":1}"));
+            assertExceedsBudget(client.call("JSON.SET", "k", "$", "0." + digits));
+            assertEquals(
+                    "+OK", client.call("JSON.SET", "k", "$", '"' + digits + '"').toString());
+        }
+    }
+
     private static void awaitInfo(RespClient client, String text) throws IOException {
         Await.awaitText(text, () -> client.call("INFO", "everything").toString());
     }
