@@ -24,6 +24,9 @@ public final class BatchNeeds {
     /** A large row is on the heap twice: as it was read, and as the part that the command extracts. */
     private static final int ROW_COPIES = 2;
 
+    /** A primary with the same heap accepts up to this much more than the limit of a replayed unit, with reservations. */
+    private static final long RESERVATION_SLACK_BYTES = 7 << 20;
+
     /** A key that must be locked before the command is retried. */
     public record Key(DbKey key, LockMode mode) implements Need {
         /** A key that must be locked exclusively. */
@@ -44,6 +47,7 @@ public final class BatchNeeds {
     private long coveredBytes = Long.MAX_VALUE; // changedBytes may grow to this before more is requested
     private long sharedBytes; // taken from the shared heap
     private boolean isLimited; // coveredBytes cannot be raised
+    private boolean limitsReservations; // heapBytes is a part of changedBytes
 
     BatchNeeds(CommandBatch batch) {
         this.batch = batch;
@@ -60,8 +64,21 @@ public final class BatchNeeds {
         isLimited = true;
     }
 
+    /**
+     * Starts or ends a command whose reservations count against the {@linkplain #limitUnit limit of a replayed unit},
+     * as its changes do. It has no effect on other units.
+     */
+    public void limitReservations(boolean on) {
+        if (isLimited && on != limitsReservations) {
+            heldBytes(0);
+            limitsReservations = on;
+            coveredBytes += on ? RESERVATION_SLACK_BYTES : -RESERVATION_SLACK_BYTES;
+        }
+    }
+
     void endUnit() {
         isLimited = false;
+        limitsReservations = false;
         coveredBytes = Long.MAX_VALUE;
         rowsLeft = Integer.MAX_VALUE;
     }
@@ -248,7 +265,7 @@ public final class BatchNeeds {
         }
         long needed = heapBytes + bytes;
         if (needed <= givenHeapBytes && batch.mayWaitForDisk()) {
-            heapBytes = needed;
+            heldBytes(needed);
             return;
         }
         long max = maxHeapBytes();
@@ -285,9 +302,13 @@ public final class BatchNeeds {
         return heapBytes;
     }
 
-    /** Reduces the command's reservation to the given number of bytes. */
-    public void heldBytes(long left) {
-        heapBytes = left;
+    /** Sets the command's reservation to the given number of bytes, which must have been granted. */
+    public void heldBytes(long bytes) {
+        long more = bytes - heapBytes;
+        heapBytes = bytes;
+        if (limitsReservations) {
+            count(more);
+        }
     }
 
     /** Reserves heap for exactly {@code chunks} small elements, as {@link #requireHeap} does. */

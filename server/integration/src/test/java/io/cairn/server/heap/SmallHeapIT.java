@@ -357,6 +357,28 @@ final class SmallHeapIT {
         }
     }
 
+    /** The argument and the rows of the second document fit into the heap, but not its parsed text as well. */
+    @Test
+    void stopsAtAJsonDocumentThatIsTooLargeToParse() throws Exception {
+        try (RunningServer server = RunningServer.start();
+                RespClient primary = new RespClient(server.port())) {
+            kill();
+            start(List.of("-Xmx96m"), List.of("--replicaof", "127.0.0.1 " + server.port()));
+            try (RespClient replica = new RespClient(port)) {
+                awaitInfo(replica, "master_link_status:up");
+                // The first is about the largest that a primary with the same heap accepts.
+                for (int megabytes : List.of(18, 26)) {
+                    String text = '"' + "x".repeat(megabytes << 20) + '"';
+                    assertEquals(
+                            "+OK",
+                            primary.call("JSON.SET", "k" + megabytes, "$", text).toString());
+                }
+                awaitInfo(replica, "MB of heap: raise memory-budget");
+                assertEquals(1L, replica.call("DBSIZE"));
+            }
+        }
+    }
+
     /** The parser streams strings, but holds several copies of a name or number. */
     @Test
     void refusesJsonNamesAndNumbersThatExceedTheHeap() throws IOException {

@@ -113,6 +113,35 @@ class JsonReplayIT {
         }
     }
 
+    /** The first expression shows that the limit for clients does not apply. The second would take gigabytes. */
+    @Test
+    void stopsAtARegularExpressionThatExceedsTheHeap() throws IOException {
+        try (ScriptedPrimary primary = new ScriptedPrimary();
+                RunningServer replica = replicaOf(primary);
+                RespClient client = new RespClient(replica.port())) {
+            primary.accept(false, ID);
+            primary.send("JSON.SET k $ [`a`,`b`]");
+            primary.send("JSON.DEL k $[?@=~'a|" + "x".repeat(5000) + "']");
+            assertEquals("", awaitApplied(primary, client));
+            primary.send("JSON.DEL k $[?@=~'" + "(\\w)".repeat(200_000) + "']");
+            Await.awaitInfo(client, "MB of heap: raise memory-budget");
+            assertEquals("[\"b\"]", client.text("JSON.GET", "k"));
+        }
+    }
+
+    /** Parentheses in a long class must not hide that the repetitions multiply to a billion. */
+    @Test
+    void reportsARegularExpressionThatIsTooLargeForRedis() throws IOException {
+        try (ScriptedPrimary primary = new ScriptedPrimary();
+                RunningServer replica = replicaOf(primary);
+                RespClient client = new RespClient(replica.port())) {
+            primary.accept(false, ID);
+            primary.send("JSON.SET k $ [`a`]");
+            primary.send("JSON.DEL k $[?@=~'((a{999}" + ("[" + "a".repeat(3000) + ")]){999}").repeat(2) + "']");
+            assertEquals("json.del", awaitApplied(primary, client).toLowerCase(Locale.ROOT));
+        }
+    }
+
     @Test
     void reportsTheCommandsThatValkeyExecutesDifferently() throws IOException {
         try (ScriptedPrimary primary = new ScriptedPrimary();

@@ -123,7 +123,7 @@ final class Comparisons {
         HeapReservation heap = work.temporaryHeap();
         String source = new String(utf8(expression, heap), StandardCharsets.UTF_8);
         if (lastRegex == null || !lastRegex.hasSource(source)) {
-            lastRegex = new Regex(source, work);
+            lastRegex = new Regex(source, work, heap);
         }
         byte[] text = utf8(string, heap);
         boolean isFound = lastRegex.isFoundIn(text, work);

@@ -10,6 +10,7 @@ import static io.cairn.server.command.KeySpec.Access.RO;
 import static io.cairn.server.command.KeySpec.Access.RW;
 import static io.cairn.server.command.KeySpec.Access.UPDATE;
 
+import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Help;
 import io.cairn.server.command.KeySpec;
@@ -72,8 +73,17 @@ public final class JsonCommands {
     }
 
     private static Command.Builder of(String name, int arity, Function<JsonCall, Reply> handler) {
-        return Command.of(name, arity, call -> handler.apply(new JsonCall(call)))
-                .group(GROUP);
+        return Command.of(name, arity, call -> run(handler, call)).group(GROUP);
+    }
+
+    /** Parsed values, matches and regular expressions can take far more heap than the changes of a command. */
+    private static Reply run(Function<JsonCall, Reply> handler, Call call) {
+        call.batch().needs().limitReservations(true);
+        try {
+            return handler.apply(new JsonCall(call));
+        } finally {
+            call.batch().needs().limitReservations(false);
+        }
     }
 
     private static Command.Builder read(String name, int arity, Function<JsonCall, Reply> handler) {

@@ -3,6 +3,7 @@ package io.cairn.server.command.json;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.server.command.CommandException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -33,6 +34,12 @@ final class Regex {
     private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[a-zA-Z]*i");
     private static final Pattern CHARACTER = Pattern.compile("(?s)\\\\x\\{0*([0-9a-fA-F]{1,6})\\}|\\\\?(.)");
 
+    /** The heap of one instruction, with its node in the syntax tree and its state in the matcher. */
+    private static final int INSTRUCTION_BYTES = 192;
+
+    /** The heap of a class with the ranges of several Unicode categories. */
+    private static final int UNICODE_CLASS_BYTES = 8 << 10;
+
     private static final int COMPILE_STEPS = 32;
     private static final int GROUP_SIZE = 3;
     private static final long SATURATED = Integer.MAX_VALUE;
@@ -42,11 +49,14 @@ final class Regex {
     private final RegexDialect dialect;
     private final @Nullable Pattern pattern;
 
-    Regex(String source, Work work) {
+    Regex(String source, Work work, HeapReservation heap) {
         this.source = source;
         this.size = size(source);
         work.limit(size, MAX_SIZE, "ERR the regular expression is too large");
         work.search(size * COMPILE_STEPS);
+        if (size > MAX_SIZE && size <= MAX_REPLAYED_SIZE) {
+            heap.addNew(heapBytes());
+        }
         if (IGNORES_CASE.matcher(source).find() && coversUnfoldable(source)) {
             throw new CommandException("ERR a regular expression that ignores case cannot cover U+1C80 to U+1C88");
         }
@@ -54,6 +64,19 @@ final class Regex {
         String translated = dialect.translated();
         work.search((long) translated.length() * COMPILE_STEPS);
         this.pattern = size > MAX_REPLAYED_SIZE ? null : compile(translated);
+    }
+
+    /** Estimates the heap to compile and match. The matcher keeps the bounds of all groups for each instruction. */
+    private long heapBytes() {
+        long bytes = size * INSTRUCTION_BYTES;
+        for (int at = 0; at + 1 < source.length(); at++) {
+            if (source.charAt(at) == '\\' && "pPwW".indexOf(source.charAt(at + 1)) >= 0) {
+                bytes += UNICODE_CLASS_BYTES;
+            } else if (source.charAt(at) == '(' && !source.startsWith("?:", at + 1)) {
+                bytes += size * 2 * Integer.BYTES;
+            }
+        }
+        return bytes;
     }
 
     private static @Nullable Pattern compile(String source) {
@@ -143,7 +166,7 @@ final class Regex {
         }
         int first = from + (source.startsWith("[^", from) ? 2 : 1);
         int at = first;
-        while (at < source.length() && at - from <= MAX_SIZE && (source.charAt(at) != ']' || at == first)) {
+        while (at < source.length() && (source.charAt(at) != ']' || at == first)) {
             int named = RegexDialect.endOfNamedClass(source, at);
             at = named >= 0 ? named : at + (source.charAt(at) == '\\' ? 2 : 1);
         }

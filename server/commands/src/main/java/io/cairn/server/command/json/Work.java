@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A <em>step</em> is about the time to visit one value or to scan {@value #BYTES_PER_STEP} bytes. A command leaves
  * the event loop after a few milliseconds' worth. The steps of path evaluation are also limited, in proportion to the
- * documents, because descents, unions and filters multiply. No limit applies to a replayed command.
+ * documents, because descents, unions and filters multiply. A replayed command is limited only by the heap.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
