@@ -276,8 +276,7 @@ public final class Generation implements Closeable {
     /** Refuses the data of a cluster node unless cluster mode is enabled. */
     public static void requireMode(DataDirectory data, EngineOptions options, AppliedState state) throws IOException {
         if (state.hasSlots() && !options.slots()) {
-            throw new IOException(
-                    "data directory " + data.root() + " belongs to a cluster node: start it with cluster-enabled yes");
+            throw new ClusterDataException(data.root());
         }
     }
 

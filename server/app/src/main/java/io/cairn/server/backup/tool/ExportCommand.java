@@ -1,5 +1,6 @@
 package io.cairn.server.backup.tool;
 
+import io.cairn.engine.directory.ClusterDataException;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.server.backup.restore.RestoredData;
 import io.cairn.server.backup.storage.Locations;
@@ -51,7 +52,7 @@ final class ExportCommand implements Callable<Integer> {
     @Option(
             names = "--commands",
             paramLabel = "FILE",
-            description = "Write a new command file, for cairn-load or redis-cli --pipe")
+            description = "Write a new command file, for cairn load or redis-cli --pipe")
     private @Nullable Path commands;
 
     @Option(
@@ -99,7 +100,7 @@ final class ExportCommand implements Callable<Integer> {
         }
         Configuration configuration = data.of(Path.of(directory));
         return Threads.call("export", Worker.STACK_BYTES, () -> {
-            try (RestoredData from = RestoredData.open(configuration)) {
+            try (RestoredData from = open(configuration)) {
                 if (dumpFile != null) {
                     report(new RestoredData.Exported(from.dump(dumpFile.toAbsolutePath()), 0), "in " + dumpFile);
                 } else if (commandFile != null) {
@@ -115,6 +116,17 @@ final class ExportCommand implements Callable<Integer> {
                 return 0;
             }
         });
+    }
+
+    private RestoredData open(Configuration configuration) throws IOException {
+        try {
+            return RestoredData.open(configuration);
+        } catch (ClusterDataException e) {
+            throw new ToolException(
+                    "data directory " + directory + " belongs to a cluster node",
+                    "pass a configuration file that has cluster-enabled yes with --config",
+                    e);
+        }
     }
 
     /** The file gets its name only when it is complete, because a truncated command file looks valid. */

@@ -262,6 +262,12 @@ final class BackupIT {
             awaitArchived(client);
         }
         ToolRun.succeed("restore", archive, restored, "--before", "FLUSHALL");
+        Path commands = directory.resolve("commands");
+        assertRefused("with --config", "export", restored, "--commands", commands);
+        Path configuration = Files.writeString(directory.resolve("cairn.conf"), "cluster-enabled yes\n");
+        assertEquals(
+                "2 keys in " + commands + "\n",
+                ToolRun.succeed("export", restored, "--commands", commands, "--config", configuration));
         try (RunningServer server = RunningServer.clusterNode("--dir", restored.toString());
                 RespClient client = new RespClient(server.port())) {
             assertEquals(2L, client.call("DBSIZE"));
