@@ -108,8 +108,7 @@ public final class CreateCommand implements Callable<Integer> {
             for (ClusterNode other : node.known()) {
                 if (!join.isListed(other)) {
                     throw new ToolException(
-                            node.address() + " belongs to another cluster, with the node "
-                                    + (other.hasAddress() ? other.address() : other.id()),
+                            node.address() + " belongs to another cluster, with the node " + other.address(),
                             "check the addresses, or start it with an empty directory");
                 }
             }

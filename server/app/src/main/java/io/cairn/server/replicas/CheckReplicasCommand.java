@@ -149,12 +149,17 @@ public final class CheckReplicasCommand implements Callable<Integer> {
                     .filter(other -> !other.isPrimary() && node.id().equals(other.primaryId()))
                     .toList();
             if (node.isPrimary() && !(node.slots().isEmpty() && members.isEmpty())) {
-                ShardCheck.Connector connector =
-                        () -> new Node(server.connect(node.host(), node.port()), node.address());
-                shards.add(new ShardCheck(options, node.address(), connector, members));
+                shards.add(new ShardCheck(options, node.address(), () -> connect(node), members));
             }
         }
         return shards;
+    }
+
+    private Node connect(ClusterNode node) throws IOException {
+        if (!node.hasAddress()) {
+            throw new IOException(ReplicaSearch.withoutAddress(node));
+        }
+        return new Node(server.connect(node.host(), node.port()), node.address());
     }
 
     /** Shards are checked concurrently, because the rate is limited per node. */

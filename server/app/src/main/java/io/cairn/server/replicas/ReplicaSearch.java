@@ -30,13 +30,25 @@ final class ReplicaSearch {
         ReplicaSearch search = new ReplicaSearch(server);
         int linked = 0;
         for (ClusterNode member : members) {
-            linked += search.visit(member.host(), member.hasAddress() ? member.port() : 0) ? 1 : 0;
+            if (member.hasAddress()) {
+                linked += search.visit(member.host(), member.port()) ? 1 : 0;
+            } else {
+                Replica replica = new Replica(member.address());
+                replica.exclude(Verdict.UNSUPPORTED, withoutAddress(member));
+                search.found.add(replica);
+            }
         }
         // The primary may know a member under an address that only it can reach.
         if (primary.number("connected_slaves") + primary.number("connected_backup_followers") > linked) {
             search.visitReplicasOf(primary);
         }
         return search.found;
+    }
+
+    /** Explains why a cluster node without an address cannot be checked. */
+    static String withoutAddress(ClusterNode node) {
+        return "the cluster does not know its address; if it was replaced, run CLUSTER FORGET " + node.id()
+                + " on all other nodes";
     }
 
     /** Whether a server has REPLCHECK. */

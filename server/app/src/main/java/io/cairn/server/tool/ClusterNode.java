@@ -103,8 +103,8 @@ public record ClusterNode(
         return !flags.contains("noaddr");
     }
 
-    /** Returns {@code host:port}. */
+    /** Returns {@code host:port}, or the ID of a node whose address is unknown. */
     public String address() {
-        return host + ":" + port;
+        return hasAddress() ? host + ":" + port : id;
     }
 }

@@ -377,6 +377,30 @@ class CheckReplicasIT {
         return nodes;
     }
 
+    /** A node loses its address when a node with another ID replies there. */
+    @Test
+    void namesReplacedNodesByTheirIds() throws IOException {
+        String own = "a".repeat(40);
+        String replica = "b".repeat(40);
+        String primary = "c".repeat(40);
+        Files.write(
+                directory.resolve("nodes.conf"),
+                List.of(
+                        own + " 127.0.0.1:0@0 myself,master - 0 0 1 connected 0-8191",
+                        replica + " :0@0 slave,noaddr " + own + " 0 0 1 disconnected",
+                        primary + " :0@0 master,noaddr - 0 0 2 disconnected 8192-16383",
+                        "vars currentEpoch 2 lastVoteEpoch 0"));
+        Member node = add(RunningServer.clusterNode("--engine", "memory", "--dir", directory.toString()));
+
+        String reason = ": the cluster does not know its address; if it was replaced, run CLUSTER FORGET ";
+        String report = check(node.port()).exited(1).out();
+        assertTrue(report.contains("  replica " + replica + ": not checked" + reason + replica), report);
+        assertTrue(report.contains("primary " + primary + ": check failed" + reason + primary), report);
+        String status =
+                CommandRun.of("status", "-t", 180, "-p", node.port()).exited(3).out();
+        assertFalse((report + status).contains("127.0.0.1:0"), report + status);
+    }
+
     @Test
     void raisesNoFalseAlarmWhileASlotIsImported() throws Exception {
         List<Member> nodes = startCluster();
