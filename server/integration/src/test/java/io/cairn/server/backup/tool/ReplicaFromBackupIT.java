@@ -231,6 +231,28 @@ final class ReplicaFromBackupIT {
         assertSame(successor, replicaOf(successor), losesWrites ? 1 : 0);
     }
 
+    /** One archived WAL file has both sides of the fork, and the ID that the promoted replica had at its end. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void followsTheFormerPrimaryFromTheArchiveOfAPromotedReplica(boolean isPastFork) throws IOException {
+        Node primary = start("primary");
+        primary.run("SET", "base", 1);
+        Node promoted = start(
+                "promoted", "--archive-dir", archive(), "--archive-timeout", "0", "--replicaof", primary.address());
+        Await.awaitInSync(primary.client, promoted.client);
+        awaitArchived(promoted.client);
+        primary.run("INCR", "shared");
+        primary.run("SET", "last", 1);
+        Await.awaitInSync(primary.client, promoted.client);
+        promoted.run("REPLICAOF", "NO", "ONE");
+        promoted.run("SET", "forked", 1);
+        awaitArchived(promoted.client);
+
+        restore(isPastFork ? new String[0] : new String[] {"--before", "SET last"});
+        primary.run("SET", "later", "x".repeat(1000));
+        assertSame(primary, replicaOf(primary), isPastFork ? 1 : 0);
+    }
+
     /** The new primary has written past the archive's last offset, so only the IDs tell the histories apart. */
     @ParameterizedTest
     @ValueSource(strings = {"restored", "older", "unrelated"})
