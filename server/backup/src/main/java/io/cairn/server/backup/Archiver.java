@@ -90,6 +90,7 @@ final class Archiver {
     private volatile @Nullable Pin pin;
     private volatile boolean isReleased; // the WAL was released, so the current transfer is cancelled
     private volatile @Nullable String failure;
+    private volatile boolean isRefused; // whether that failure is an ownership refusal
     private final LongAdder gaps = new LongAdder();
     private final LongAdder sentBytes = new LongAdder();
     private long sentNanos;
@@ -105,7 +106,6 @@ final class Archiver {
     private long flushDone;
     private long flushFailed;
     private boolean isClaimRequested;
-    private boolean isRefused; // whether the last failure was an ownership refusal
 
     /** @param workDir the directory for its own files */
     Archiver(Engine engine, Destination destination, Path workDir, Supplier<Settings> settings) {
@@ -162,6 +162,11 @@ final class Archiver {
     String failure() {
         String stall = stall();
         return stall != null ? stall : failure;
+    }
+
+    /** Whether the last attempt failed because this server does not own the archive. */
+    boolean isRefused() {
+        return isRefused;
     }
 
     /** Describes a transfer that takes too long, or returns null. */
@@ -382,6 +387,7 @@ final class Archiver {
             LOG.info("WAL archiving has resumed");
         }
         failure = null;
+        isRefused = false;
         retryMillis = POLL_MILLIS;
         flushDone = Math.max(flushDone, request);
         notifyAll();

@@ -448,6 +448,7 @@ public final class BackupService implements AutoCloseable {
             fields.add("archive_position", position)
                     .add("archive_lag_bytes", Math.max(0, engine.offset() - Math.max(0, position)))
                     .add("archive_last_status", InfoValues.status(!isArchiveFailing))
+                    .add("archive_refused", archiver.isRefused() ? 1 : 0)
                     .add("archive_gaps", archiver.gaps())
                     .total("archive_total_bytes", archiver.sentBytes());
         }

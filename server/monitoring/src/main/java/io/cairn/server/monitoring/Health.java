@@ -506,19 +506,27 @@ record Health(List<Problem> problems) {
     }
 
     private static void backups(InfoValues snapshot, List<Problem> found) {
+        boolean isRefused = snapshot.number("archive_refused") == 1;
+        String claim =
+                "The archive belongs to another server, or was emptied; the server log says which. Give this server"
+                        + " its own archive-dir, or run cairn backup claim if it should take this archive over.";
         if (snapshot.isBad("archive_last_status")) {
             warning(
                     found,
                     "log_not_archived",
                     "WAL archiving is failing.",
-                    "Fix the cause shown in the server log. Archiving is retried, but a lag above archive-log-bytes-max leaves a gap.");
+                    isRefused
+                            ? claim
+                            : "Fix the cause shown in the server log. Archiving is retried, but a lag above archive-log-bytes-max leaves a gap.");
         }
         if (snapshot.isBad("backup_last_status")) {
             warning(
                     found,
                     "base_failed",
                     "The last base backup failed.",
-                    "Fix the cause shown in the server log. A scheduled backup is retried; otherwise run cairn-backup take.");
+                    isRefused
+                            ? claim
+                            : "Fix the cause shown in the server log. A scheduled backup is retried; otherwise run cairn backup take.");
         }
     }
 }

@@ -13,6 +13,7 @@ import io.cairn.wal.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -267,6 +268,23 @@ class MetricsReportingTest {
     void backupsThatHaveStoppedAreAProblem() {
         assertEquals(List.of("log_not_archived", "base_failed"), codes(InfoValues.status(false)));
         assertEquals(List.of(), codes(InfoValues.status(true)));
+    }
+
+    @Test
+    void onlyARefusedArchiveIsToBeClaimed() {
+        assertEquals(List.of("cairn backup take"), suggestedCommands(0));
+        assertEquals(List.of("cairn backup claim", "cairn backup claim"), suggestedCommands(1));
+    }
+
+    private static List<String> suggestedCommands(int archiveRefused) {
+        InfoValues failing = new InfoValues()
+                .add("archive_last_status", InfoValues.status(false))
+                .add("backup_last_status", InfoValues.status(false))
+                .add("archive_refused", archiveRefused);
+        return Health.of(failing).problems().stream()
+                .flatMap(problem ->
+                        Stream.of("cairn backup take", "cairn backup claim").filter(problem.remedy()::contains))
+                .toList();
     }
 
     private static List<String> codes(InfoValues.Status ofBackups) {

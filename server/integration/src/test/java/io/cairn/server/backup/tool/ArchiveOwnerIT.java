@@ -6,9 +6,11 @@ import static io.cairn.server.backup.tool.RestoreChecks.info;
 import static io.cairn.server.backup.tool.RestoreChecks.restoredKeys;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RunningServer;
 import io.cairn.wal.LocalFiles;
 import java.io.IOException;
@@ -46,12 +48,17 @@ final class ArchiveOwnerIT {
             assertRefused(reason, "flush", "-p", server.port());
             assertRefused("cairn backup claim", "flush", "-p", server.port());
             assertEquals("err", info(client, "archive_last_status"));
+            String status = CommandRun.of("status", "-t", 180, "-p", server.port())
+                    .exited(3)
+                    .out();
+            assertTrue(status.contains("cairn backup claim"), status);
             client.succeed("DEL", "unarchived");
         }
 
         void claim() throws IOException {
             ToolRun.succeed("claim", "-p", server.port());
             assertEquals("ok", info(client, "archive_last_status"));
+            assertEquals("0", info(client, "archive_refused"));
         }
 
         @Override
