@@ -590,11 +590,11 @@ public final class DataDirectory implements Closeable {
     public void requireComplete() throws IOException {
         ResumeNote note = unfinished();
         if (note != null && note.kind() == ResumeNote.Kind.RESTORE) {
-            throw new IOException("data directory " + root + " is not restored yet: cairn-backup restore was"
+            throw new IOException("data directory " + root + " is not restored yet: cairn backup restore was"
                     + " interrupted; run it again with the same arguments, or empty the directory");
         }
         if (note != null && note.kind() == ResumeNote.Kind.LOAD) {
-            throw new IOException("data directory " + root + " is not loaded yet: cairn-load was interrupted; run it"
+            throw new IOException("data directory " + root + " is not loaded yet: cairn load was interrupted; run it"
                     + " again with the same arguments to resume, or delete " + root.resolve(ResumeNote.FILE)
                     + " to start without the loaded data");
         }

@@ -45,7 +45,7 @@ public final class BackupDirectives {
     public static final Directive BACKUP_FOLLOWER = SECTION.directive(Kind.YES_NO, "backup-follower", "no")
             .fixed()
             .doc(
-                    "Whether this replica exists only to archive its primary, so that FAILOVER and WAIT must ignore it. Set by cairn-backup follow.");
+                    "Whether this replica exists only to archive its primary, so that FAILOVER and WAIT must ignore it. Set by cairn backup follow.");
 
     private BackupDirectives() {}
 }

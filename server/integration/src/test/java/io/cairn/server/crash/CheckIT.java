@@ -239,7 +239,7 @@ class CheckIT {
         Directories.delete(data.resolve("gen-000001/wal"));
         check().exited(1).assertOneLine("neither rows nor a WAL");
         Files.writeString(data.resolve("RESTORING"), "");
-        check().exited(1).assertOneLine("is not restored yet");
+        check().exited(1).assertOneLine("is not restored yet: cairn backup restore was interrupted");
     }
 
     // ---- rows

@@ -193,7 +193,7 @@ final class InterruptedLoadIT {
                     IOException.class,
                     () -> RunningServer.start("--dir", data.toString()).close());
             assertTrue(
-                    String.valueOf(refusal.getMessage()).contains("cairn-load was interrupted"), refusal.getMessage());
+                    String.valueOf(refusal.getMessage()).contains("cairn load was interrupted"), refusal.getMessage());
             if (kills % 2 == 1) {
                 Path note = data.resolve("LOADING");
                 // Format 1, as releases without the kind of operation wrote it.

@@ -46,7 +46,7 @@ final class FollowCommand implements Callable<Integer> {
             index = "3..*",
             paramLabel = "DIRECTIVE",
             description =
-                    "Directives for the replica, after --, as for cairn-server: -- --masterauth secret --backup-interval 3600")
+                    "Directives for the replica, after --, as for cairn server: -- --masterauth secret --backup-interval 3600")
     private List<String> more = List.of();
 
     /** The replica's directives. It listens only on a Unix socket in its data directory. */

@@ -350,6 +350,6 @@ final class RestorePlanner {
         return "the archive reaches " + timeline.end()
                 + (timeline.history().isEmpty()
                         ? ""
-                        : "; later writes are not archived (cairn-backup flush archives them if the server is running)");
+                        : "; later writes are not archived (cairn backup flush archives them if the server is running)");
     }
 }

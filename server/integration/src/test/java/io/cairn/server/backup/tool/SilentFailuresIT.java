@@ -80,7 +80,7 @@ final class SilentFailuresIT {
                     ToolRun.of("restore", archive, directory.resolve("early"), "--before", "FLUSHALL"),
                     "last archived FLUSHALL, which ran at 20",
                     "offset " + end + "; later writes are not archived",
-                    "cairn-backup flush");
+                    "cairn backup flush");
             assertNotEquals("0", info(client, "archive_lag_bytes"));
             String flushed = ToolRun.succeed("flush", "--socket", socket);
             assertEquals("0", info(client, "archive_lag_bytes"));
