@@ -177,24 +177,27 @@ public final class BackupService implements AutoCloseable {
     // ---- base backups
 
     private void watch() {
-        Progress progress = archiver == null ? null : archiver.progress();
-        if (archiver != null) {
-            archiver.limit();
-            String stall = archiver.stall();
-            if (stall != null && !wasStalled) {
-                LOG.warn("WAL archiving is stalled reason=\"{}\"", stall);
-            }
-            wasStalled = stall != null;
+        if (archiver == null) {
+            return;
         }
-        if (progress != null && isDue(progress) && idle.tryAcquire()) {
+        archiver.limit();
+        String stall = archiver.stall();
+        if (stall != null && !wasStalled) {
+            LOG.warn("WAL archiving is stalled reason=\"{}\"", stall);
+        }
+        wasStalled = stall != null;
+        if (isDue(archiver) && idle.tryAcquire()) {
             startBase(this::takeDue);
         }
     }
 
-    private boolean isDue(Progress progress) {
+    private boolean isDue(Archiver running) {
         long now = clock.monotonicMillis();
+        // A base backup records its outcome before it releases the permit, so the permit must be checked first.
+        Progress progress = idle.availablePermits() == 0 ? null : running.progress();
         long interval = TimeUnit.SECONDS.toMillis(configuration.number(BackupDirectives.BACKUP_INTERVAL));
-        return now >= notBeforeMillis
+        return progress != null
+                && now >= notBeforeMillis
                 && (progress.baseMillis() == 0 || interval > 0 && now - lastBaseMillis >= interval);
     }
 

@@ -1,0 +1,70 @@
+package io.cairn.server.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
+import io.cairn.wal.time.Clock;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** When the server starts a base backup by itself. */
+final class BackupScheduleIT {
+    private static final int MAX_CLOCK_READS_PER_CHECK = 2;
+
+    private final Set<Thread> backups = ConcurrentHashMap.newKeySet();
+    private final CompletableFuture<Void> paused = new CompletableFuture<>();
+    private final CompletableFuture<Void> resumed = new CompletableFuture<>();
+    private final AtomicInteger laterClockReads = new AtomicInteger();
+
+    /** Holds the first base backup until the next check of the schedule has begun, and then pauses that check. */
+    private final class PausingClock implements Clock {
+        @Override
+        public long wallMillis() {
+            return SYSTEM.wallMillis();
+        }
+
+        @Override
+        public long wallMicros() {
+            return SYSTEM.wallMicros();
+        }
+
+        @Override
+        public long monotonicNanos() {
+            Thread thread = Thread.currentThread();
+            if (thread.getName().equals("base-backup")) {
+                backups.add(thread);
+                paused.join();
+            } else if (thread.getName().equals("backup-watch") && !backups.isEmpty()) {
+                paused.complete(null);
+                resumed.join();
+                laterClockReads.incrementAndGet();
+            }
+            return SYSTEM.monotonicNanos();
+        }
+    }
+
+    @Test
+    void aBaseBackupThatCompletesDuringACheckIsNotRepeated(@TempDir Path archive) throws IOException {
+        try (RunningServer server = RunningServer.start(new PausingClock(), "--archive-dir", archive.toString());
+                RespClient client = new RespClient(server.port())) {
+            try {
+                Await.await("the check is paused", paused::isDone);
+                Await.awaitInfo(client, "backup_in_progress:0");
+            } finally {
+                paused.complete(null);
+                resumed.complete(null);
+            }
+            Await.await("the check has ended", () -> laterClockReads.get() > MAX_CLOCK_READS_PER_CHECK);
+            Await.awaitInfo(client, "backup_in_progress:0");
+            assertEquals(1, backups.size());
+        }
+    }
+}
