@@ -26,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -341,10 +342,11 @@ class ReplicaFeedTest {
             long first = engine.offset();
             assertEquals(first, peer.streamBytes);
 
+            Objects.requireNonNull(engine.sync()).close(); // so that only this test syncs the WAL
             engine.wal().policy(SyncPolicy.ALWAYS);
             write(engine, 1);
             feeds.sendBeforeReplies(true);
-            assertEquals(engine.wal().durable(), peer.streamBytes);
+            assertEquals(first, peer.streamBytes);
             engine.wal().sync();
             feeds.sendBeforeReplies(true);
             assertEquals(engine.offset(), peer.streamBytes);

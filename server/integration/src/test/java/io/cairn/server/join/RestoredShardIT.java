@@ -237,9 +237,11 @@ class RestoredShardIT {
         Path data = directory.resolve("data");
         String self = "127.0.0.1:" + FreePort.find();
         Path layout = layout("%s %s %s", self, all.get(1), primary);
-        assertTrue(seedReplica(directory.resolve("{primary}"), data, layout, self)
-                .out()
-                .startsWith("2 keys of "));
+        // The command does nothing if a stalled primary takes more than a few seconds to reply.
+        awaitText(
+                "2 keys of ",
+                () -> seedReplica(directory.resolve("{primary}"), data, layout, self)
+                        .out());
         assertTrue(seedReplica(directory.resolve("{primary}"), data, layout, self)
                 .out()
                 .contains("is a data directory already"));
@@ -294,10 +296,14 @@ class RestoredShardIT {
         Map<String, String> reasons =
                 Map.of(formed.get(0), "will start with a full resync", formed.get(1), "no running primary");
         for (Map.Entry<String, String> reason : reasons.entrySet()) {
-            CommandRun.of("backup", "restore", archive, data, "--as-replica").exited(1);
-            assertTrue(Files.exists(data.resolve("LOADING")));
-            CommandRun run = seedReplica(archive, data, layout("%s %s", self, reason.getKey()), self);
-            assertTrue(run.out().contains(reason.getValue()), run::toString);
+            // A stalled primary counts as absent, so the attempt may have to be repeated.
+            awaitText(reason.getValue(), () -> {
+                CommandRun.of("backup", "restore", archive, data, "--as-replica")
+                        .exited(1);
+                assertTrue(Files.exists(data.resolve("LOADING")));
+                return seedReplica(archive, data, layout("%s %s", self, reason.getKey()), self)
+                        .out();
+            });
             try (Stream<Path> left = Files.list(data)) {
                 assertEquals(List.of(), left.toList());
             }

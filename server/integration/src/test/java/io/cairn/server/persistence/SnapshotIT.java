@@ -54,10 +54,11 @@ class SnapshotIT {
     /** Nobody waits for a dump file that a save point asks for. */
     @Test
     void scheduledSaveIsSkippedWhileDiskSpaceIsLow() throws IOException {
-        try (RunningServer server = RunningServer.start("--save", "1 1");
+        try (RunningServer server = RunningServer.start("--save", "");
                 RawClient wire = server.connect()) {
             wire.call("SET", "a", "1");
             wire.call("CONFIG", "SET", "min-free-disk-bytes", "1000000gb");
+            wire.call("CONFIG", "SET", "save", "1 1");
             wire.await("persistence", "rdb_last_bgsave_status:err");
             assertFalse(Files.exists(server.directory().resolve("dump.rdb")));
             wire.call("CONFIG", "SET", "min-free-disk-bytes", "0");
