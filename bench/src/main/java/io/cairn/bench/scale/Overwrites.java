@@ -82,10 +82,10 @@ record Overwrites(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.
                 / periods.stream().mapToDouble(each -> each.outcome().seconds()).sum();
         testbed.print(
                 "steady state",
-                "%,.0f SET/s; per SET: %s µs CPU, %,d B written",
+                "%,.0f SET/s; per SET: %s µs CPU, %,.0f B written",
                 perSecond,
                 usage.cpuPer(sets),
-                usage.writtenBytes() / sets);
+                (double) usage.writtenBytes() / sets);
         testbed.print(
                 "slowest second",
                 "%.2f of the mean; longest request %,.0f ms",

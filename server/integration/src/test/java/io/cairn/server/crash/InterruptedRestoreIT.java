@@ -10,8 +10,10 @@ import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.JavaCommand;
 import io.cairn.testing.server.RunningServer;
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -58,17 +60,7 @@ final class InterruptedRestoreIT {
             Archived.awaitArchived(figures);
         }
         Path restored = path.resolve("restored");
-        Path rows = restored.resolve("gen-000001/store");
-        killWhen(restored, mode, () -> Files.exists(restored.resolve("LOADING")));
-        killWhen(
-                restored,
-                mode,
-                () -> Files.exists(restored.resolve("LOADING"))
-                        && Files.readString(restored.resolve("LOADING")).contains(" running")
-                        && Files.exists(rows));
-        assertTrue(
-                Files.exists(restored.resolve("LOADING")),
-                "it was done before it was killed: more commands are needed");
+        Await.await("a restore that is killed before it completes", () -> interrupts(restored, mode));
         try (ServerChild server = archived.startPlain("restored")) {
             assertFalse(server.listened(), "a server starts with what is not whole");
         }
@@ -89,6 +81,25 @@ final class InterruptedRestoreIT {
             for (int i = 0; i < 10; i++) {
                 assertEquals(Integer.toString(COUNTS / 10), client.text("GET", "count" + i));
             }
+        }
+    }
+
+    /** Kills a new restore and then its second run. Returns false if one completed while this thread was stalled. */
+    private boolean interrupts(Path restored, String mode) throws IOException, InterruptedException {
+        LocalFiles.deleteRecursively(restored);
+        Path marker = restored.resolve("LOADING");
+        killWhen(restored, mode, () -> Files.exists(marker));
+        killWhen(restored, mode, () -> isReplaying(restored));
+        return Files.exists(marker)
+                && Files.readString(restored.resolve("CURRENT")).contains(" making");
+    }
+
+    private static boolean isReplaying(Path restored) throws IOException {
+        try {
+            return Files.readString(restored.resolve("LOADING")).contains(" running")
+                    && Files.exists(restored.resolve("gen-000001/store"));
+        } catch (NoSuchFileException e) {
+            return false; // the restore has not started, or has completed
         }
     }
 

@@ -64,10 +64,12 @@ record Keys(Map<String, Object> values) {
                 .toList();
     }
 
+    /** The time is -2 if the key or field has expired since it was listed. */
     private static boolean expiresSoon(Object time) {
         String millis = time.toString();
-        return millis.matches("[:$]?[0-9]+")
-                && Long.parseLong(millis.replaceAll("[^0-9]", "")) < System.currentTimeMillis() + SOON_MILLIS;
+        return millis.matches("[:$]?-2")
+                || millis.matches("[:$]?[0-9]+")
+                        && Long.parseLong(millis.replaceAll("[^0-9]", "")) < System.currentTimeMillis() + SOON_MILLIS;
     }
 
     /** The first key that differs; null if none does. */

@@ -185,9 +185,13 @@ final class InterruptedLoadIT {
                 }
             }
             if (!load.isAlive()) {
+                assertEquals(0, load.exitValue(), told());
                 break;
             }
             load.destroyForcibly().waitFor();
+            if (Files.readString(data.resolve("CURRENT")).contains(" primary")) {
+                break; // the load had already published its data
+            }
             kills++;
             IOException refusal = assertThrows(
                     IOException.class,
@@ -201,7 +205,6 @@ final class InterruptedLoadIT {
             }
             load = start(files);
         }
-        assertEquals(0, load.exitValue(), told());
         assertTrue(kills > 1, told());
         assertTrue(told().contains("resuming with"), told());
     }
