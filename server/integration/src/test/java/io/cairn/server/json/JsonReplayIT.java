@@ -129,7 +129,7 @@ class JsonReplayIT {
         }
     }
 
-    /** Parentheses in a long class must not hide that the repetitions multiply to a billion. */
+    /** A bracket in a long class must not hide that the repetitions multiply to a billion. */
     @Test
     void reportsARegularExpressionThatIsTooLargeForRedis() throws IOException {
         try (ScriptedPrimary primary = new ScriptedPrimary();
@@ -137,7 +137,7 @@ class JsonReplayIT {
                 RespClient client = new RespClient(replica.port())) {
             primary.accept(false, ID);
             primary.send("JSON.SET k $ [`a`]");
-            primary.send("JSON.DEL k $[?@=~'((a{999}" + ("[" + "a".repeat(3000) + ")]){999}").repeat(2) + "']");
+            primary.send("JSON.DEL k $[?@=~'[" + "a".repeat(3000) + "[]((a{999}){999}){999}']");
             assertEquals("json.del", awaitApplied(primary, client).toLowerCase(Locale.ROOT));
         }
     }
