@@ -48,11 +48,16 @@ final class ArchiveOwnerIT {
             assertRefused(reason, "flush", "-p", server.port());
             assertRefused("cairn backup claim", "flush", "-p", server.port());
             assertEquals("err", info(client, "archive_last_status"));
+            client.succeed("DEL", "unarchived");
+        }
+
+        /** Unlike an archive that may only be unmounted, one of another server needs a decision of the operator. */
+        void assertIsRefused(String reason) throws IOException {
+            assertCannotArchive(reason);
             String status = CommandRun.of("status", "-t", 180, "-p", server.port())
                     .exited(3)
                     .out();
             assertTrue(status.contains("cairn backup claim"), status);
-            client.succeed("DEL", "unarchived");
         }
 
         void claim() throws IOException {
@@ -79,13 +84,13 @@ final class ArchiveOwnerIT {
             live.archive("early");
             ToolRun.succeed("restore", archive, directory.resolve("copy"));
             try (Node copy = new Node("copy")) {
-                copy.assertCannotArchive(directory.resolve("live") + " since ");
+                copy.assertIsRefused(directory.resolve("live") + " since ");
                 assertRefused("belongs to another server", "take", "-p", copy.server.port());
                 live.archive("live");
                 assertEquals("early live", restoredKeys(archive));
 
                 copy.claim();
-                live.assertCannotArchive(directory.resolve("copy") + " since ");
+                live.assertIsRefused(directory.resolve("copy") + " since ");
                 assertRefused("belongs to another server", "take", "-p", live.server.port());
                 copy.archive("copy");
             }
@@ -104,12 +109,12 @@ final class ArchiveOwnerIT {
         try (Node first = new Node("first")) {
             first.archive("first");
             try (Node clone = new Node("clone")) {
-                clone.assertCannotArchive("belongs to another server");
+                clone.assertIsRefused("belongs to another server");
                 // A copy that is taken while the server runs has its token.
                 Files.write(
                         directory.resolve("clone/archive/owner"),
                         Files.readAllBytes(directory.resolve("first/archive/owner")));
-                clone.assertCannotArchive("is ahead of this server");
+                clone.assertIsRefused("is ahead of this server");
             }
             first.archive("last");
         }
@@ -125,7 +130,7 @@ final class ArchiveOwnerIT {
         Files.delete(archive.resolve("OWNER"));
         try (Node empty = new Node("empty");
                 RunningServer other = RunningServer.start()) {
-            empty.assertCannotArchive("holds the history of another server");
+            empty.assertIsRefused("holds the history of another server");
             assertRefused("would hide later WAL", "take", archive, "-p", other.port());
         }
         try (Node first = new Node("first")) {
@@ -141,6 +146,7 @@ final class ArchiveOwnerIT {
             node.archive("a");
             LocalFiles.deleteRecursively(archive);
             node.assertCannotArchive("does not exist");
+            assertEquals("0", info(node.client, "archive_refused"));
         }
         Files.createDirectory(archive);
         try (Node node = new Node("data")) {
