@@ -20,6 +20,10 @@ import org.jspecify.annotations.Nullable;
 record NodeView(Address address, ClusterNode myself, List<ClusterNode> known, InfoFields info) {
     static NodeView of(Address address, Login login) throws IOException {
         try (ServerSession session = login.connect(address.host(), address.port())) {
+            // This comes first, because a restored node lists the slots of its keys only after it has loaded them.
+            if (InfoFields.parse(session.call("INFO", "persistence")).number("loading") == 1) {
+                throw new Rounds.Pending(address + " to load its data");
+            }
             List<ClusterNode> known = ClusterNode.all(session.call("CLUSTER", "NODES"), address.host());
             ClusterNode myself = known.stream()
                     .filter(ClusterNode::isMyself)
