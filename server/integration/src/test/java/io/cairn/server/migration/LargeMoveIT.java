@@ -271,7 +271,8 @@ final class LargeMoveIT {
                 RunningServer other = target();
                 DelayingProxy road = new DelayingProxy(other.port());
                 RawClient wire = one.connect();
-                RawClient there = other.connect()) {
+                RawClient there = other.connect();
+                RawClient observer = other.connect()) {
             for (String key : WRITES.keySet()) {
                 StringBuilder many = new StringBuilder();
                 for (int i = 0; i < ELEMENTS; i++) {
@@ -293,7 +294,11 @@ final class LargeMoveIT {
                     Thread.onSpinWait();
                 }
                 int before = writer.written;
-                road.passesWhile(() -> writer.written > before || !writer.isAlive());
+                // A new connection is set up under the key's lock, so only the replies to chunks may wait for a write.
+                String withoutChunks = ":" + moved + "\r\n";
+                road.passesWhile(() -> writer.written > before
+                        || !writer.isAlive()
+                        || observer.call("DBSIZE").equals(withoutChunks));
                 assertEquals("+OK\r\n", wire.call("MIGRATE", "127.0.0.1", road.port(), "{a}" + key, "0", "60000"));
                 writer.join();
                 assertTrue(writer.last.startsWith("-ASK "), writer.last);
