@@ -391,6 +391,7 @@ class CheckReplicasIT {
                         primary + " :0@0 master,noaddr - 0 0 2 disconnected 8192-16383",
                         "vars currentEpoch 2 lastVoteEpoch 0"));
         Member node = add(RunningServer.clusterNode("--engine", "memory", "--dir", directory.toString()));
+        assertEquals(node.port(), node.server.cluster().topology().myself().port());
 
         String reason = ": the cluster does not know its address; if it was replaced, run CLUSTER FORGET ";
         String report = check(node.port()).exited(1).out();

@@ -131,6 +131,12 @@ public final class ClusterMachine {
         }
     }
 
+    /** Publishes this node's address before the first tick. With {@code port 0}, it is known only once it is bound. */
+    public synchronized void listening() {
+        describeMyself();
+        published.accept(nodes.topology());
+    }
+
     /** Called when the data has finished loading. */
     synchronized void loaded() {
         boolean wasSilent = isSilent;

@@ -189,6 +189,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         if (listening == 0) {
             throw new IOException("the cluster bus cannot listen on any address: check the bind directive");
         }
+        control.machine().listening();
         run(this::awaitData);
         network.every(TICK_MILLIS, control::tick);
         LOG.info(
