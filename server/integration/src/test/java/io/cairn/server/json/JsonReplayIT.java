@@ -156,6 +156,8 @@ class JsonReplayIT {
             primary.send("JSON.TOGGLE flag");
             assertEquals("", awaitApplied(primary, client));
             assertEquals("false", client.text("JSON.GET", "flag"));
+            // A new replication ID causes a flush in the background, which must not cover the following commands.
+            Await.await("the flush", replica.context().keyspace()::isIdentityDurable);
             int reported = 0;
             for (String command : DIFFERENT) {
                 primary.send(RESET);
@@ -176,13 +178,9 @@ class JsonReplayIT {
                 }
             }
             try (RunningServer recovered = RunningServer.start("--dir", crashed.toString())) {
-                assertTrue(recovered
-                        .context()
-                        .keyspace()
-                        .divergence()
-                        .first()
-                        .reason()
-                        .contains("clears strings"));
+                String reason =
+                        recovered.context().keyspace().divergence().first().reason();
+                assertTrue(reason.contains("clears strings"), reason);
             }
         }
     }
