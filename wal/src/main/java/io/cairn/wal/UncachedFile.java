@@ -25,9 +25,12 @@ final class UncachedFile implements WalFile {
 
     private static final Logger LOG = LoggerFactory.getLogger(UncachedFile.class);
 
+    /** With a heap buffer, Java 25 allocates an aligned native buffer for each read and never frees most of them. */
+    private static final ThreadLocal<ByteBuffer> BLOCKS = ThreadLocal.withInitial(
+            () -> ByteBuffer.allocateDirect(MAX_READ_BYTES + ALIGNMENT).alignedSlice(ALIGNMENT));
+
     private final String name;
     private final FileChannel channel;
-    private final ByteBuffer blocks = ByteBuffer.allocate(MAX_READ_BYTES);
 
     private UncachedFile(String name, FileChannel channel) {
         this.name = name;
@@ -69,13 +72,13 @@ final class UncachedFile implements WalFile {
     public int read(ByteBuffer dst, long position) throws IOException {
         int skipped = (int) (position % ALIGNMENT);
         long covering = (skipped + (long) dst.remaining() + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
-        blocks.clear().limit((int) Math.min(covering, MAX_READ_BYTES));
+        ByteBuffer blocks = BLOCKS.get().clear().limit((int) Math.min(covering, MAX_READ_BYTES));
         int available = channel.read(blocks, position - skipped) - skipped;
         if (available <= 0) {
             return -1;
         }
         int length = Math.min(available, dst.remaining());
-        dst.put(blocks.array(), skipped, length);
+        dst.put(blocks.slice(skipped, length));
         return length;
     }
 
