@@ -156,8 +156,12 @@ class JsonReplayIT {
             primary.send("JSON.TOGGLE flag");
             assertEquals("", awaitApplied(primary, client));
             assertEquals("false", client.text("JSON.GET", "flag"));
-            // A new replication ID causes a flush in the background, which must not cover the following commands.
-            Await.await("the flush", replica.context().keyspace()::isIdentityDurable);
+            // These two cause flushes in the background, which must not cover the following commands.
+            Await.await("a durable replication ID", replica.context().keyspace()::isIdentityDurable);
+            Await.await(
+                    "the first rollback point",
+                    () -> LiveDirectory.files(replica.directory()).stream()
+                            .anyMatch(file -> file.toString().matches(".*/rollback/(?!new/).*")));
             int reported = 0;
             for (String command : DIFFERENT) {
                 primary.send(RESET);

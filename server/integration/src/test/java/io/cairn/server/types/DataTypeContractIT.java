@@ -157,7 +157,9 @@ class DataTypeContractIT {
                 client.succeed("CONFIG", "SET", "maxmemory-policy", "volatile-random", limit, "1mb");
             }
             Await.awaitInfo(client, counter + ":" + KEYS.size() + "\r\n");
-            assertEquals(1L, client.succeed("DBSIZE"));
+            Await.await(
+                    "the commit of the deletions",
+                    () -> client.succeed("DBSIZE").equals(1L));
             assertSound(server, client, server.directory());
         }
     }
