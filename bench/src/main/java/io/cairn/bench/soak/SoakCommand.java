@@ -171,8 +171,8 @@ public final class SoakCommand implements Callable<Integer> {
         sender.setDaemon(true);
         sender.setUncaughtExceptionHandler((thread, e) -> fail("the client stopped: " + e));
         sender.start();
-        // In an hour, each third has the same failovers and backups.
-        long failoverNanos = TimeUnit.SECONDS.toNanos(interval(200, Failover.values().length));
+        // In half an hour or an hour, each third has the same failovers and backups.
+        long failoverNanos = TimeUnit.SECONDS.toNanos(interval(150, Failover.values().length));
         int failovers = 0;
         long replies = 0;
         long progressed = started;
