@@ -93,12 +93,19 @@ class SlowReplicaTest {
         assertTrue(maxLagBytes <= 5_000, () -> maxLagBytes + " bytes");
         assertTrue(maxWaitMillis <= 400, () -> "a writer waited for " + maxWaitMillis + " ms");
 
-        double expectedMillis = slow.lagBytes() * 1000.0 / SLOW_BYTES_PER_SECOND;
-        assertEquals(expectedMillis, (double) slow.replication().promotionMillis(), expectedMillis / 4);
-        assertEquals(
-                expectedMillis,
-                (double) primary.replication().feeds().all().get(0).applyLag().millis(),
-                expectedMillis / 4);
+        // The rate is measured over a few commands, so a single estimate can be off by a third. Their sum is accurate.
+        double expectedMillis = 0;
+        double replicaMillis = 0;
+        double primaryMillis = 0;
+        for (int second = 0; second < 40; second++) {
+            write(1);
+            expectedMillis += slow.lagBytes() * 1000.0 / SLOW_BYTES_PER_SECOND;
+            replicaMillis += (double) slow.replication().promotionMillis();
+            primaryMillis += (double)
+                    primary.replication().feeds().all().get(0).applyLag().millis();
+        }
+        assertEquals(expectedMillis, replicaMillis, expectedMillis / 8);
+        assertEquals(expectedMillis, primaryMillis, expectedMillis / 8);
 
         slow.stop();
         world.run(200);
