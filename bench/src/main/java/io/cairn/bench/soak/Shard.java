@@ -29,6 +29,7 @@ import redis.clients.jedis.exceptions.JedisException;
 final class Shard implements AutoCloseable {
     private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(3);
     private static final long POLL_MILLIS = 500;
+    private static final long MAX_APPLY_LAG_MILLIS = 1_000;
 
     /** The ways to replace a primary. */
     enum Failover {
@@ -92,6 +93,13 @@ final class Shard implements AutoCloseable {
         awaitPrimary();
     }
 
+    /** Stops the scheduled base backups, which would displace those that are followed by the WAL of the workload. */
+    void stopBackups() {
+        try (Jedis jedis = longLived().client()) {
+            jedis.configSet("backup-interval", "0");
+        }
+    }
+
     List<ServerProcess> nodes() {
         return nodes;
     }
@@ -137,14 +145,20 @@ final class Shard implements AutoCloseable {
         return primaries + " -> " + awaitPrimary().name();
     }
 
-    /** Runs CLUSTER FAILOVER, unless the node is the primary already. */
+    /** Runs CLUSTER FAILOVER once the node has little apply lag, unless it is the primary already. */
     void promote(ServerProcess node) throws IOException, InterruptedException {
         if (!awaitPrimary().equals(node)) {
+            await("node " + node.name() + " to catch up", () -> hasLittleApplyLag(node));
             try (Jedis jedis = node.client()) {
                 jedis.clusterFailover();
             }
             await("CLUSTER FAILOVER to promote node " + node.name(), () -> isPrimary(node));
         }
+    }
+
+    private static boolean hasLittleApplyLag(ServerProcess replica) {
+        String millis = replica.info("replication", "apply_lag_millis");
+        return millis != null && Long.parseLong(millis) < MAX_APPLY_LAG_MILLIS;
     }
 
     /** Waits for a primary for which both replicas count. */
