@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.server.CapturedLog;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
@@ -80,7 +81,7 @@ class PortsIT {
 
     @Test
     void logsATlsMismatchOnce() throws Exception {
-        try (CapturedLog log = new CapturedLog();
+        try (CapturedLog log = new CapturedLog("io.cairn.server.tls");
                 RunningServer server = start()) {
             for (int i = 0; i < 3; i++) {
                 assertEquals("-ERR This port requires TLS\r\n", answer(securePort, "PING\r\n"));
@@ -174,7 +175,7 @@ class PortsIT {
     void keepsItsCertificateIfTheTestHandshakeFails() throws Exception {
         String[] ecdsaOnly = {"--tls-protocols", "TLSv1.2", "--tls-ciphers", "ECDSA", "--tls-auto-reload-interval", "1"
         };
-        try (CapturedLog log = new CapturedLog();
+        try (CapturedLog log = new CapturedLog("io.cairn.server.tls");
                 RunningServer server = start(ecdsaOnly);
                 RespClient plain = new RespClient(server.port())) {
             Object reply = plain.call("CONFIG", "SET", "tls-ciphers", "aRSA");

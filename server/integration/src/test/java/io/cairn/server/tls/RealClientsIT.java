@@ -3,6 +3,7 @@ package io.cairn.server.tls;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.server.CapturedLog;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.tls.TestAuthority;
@@ -85,7 +86,7 @@ class RealClientsIT {
         TestAuthority.Issued foreign = other.issue("foreign");
         Files.writeString(directory.resolve("foreign.crt"), foreign.pem());
         Files.writeString(directory.resolve("foreign.key"), foreign.keyPem());
-        try (CapturedLog log = new CapturedLog()) {
+        try (CapturedLog log = new CapturedLog("io.cairn.server.tls")) {
             String output = run("redis-cli", "foreign", "PING");
             assertTrue(!output.contains("PONG"), output);
             log.await("certificate CN=foreign issued by CN=Other Authority: the issuer is not in tls-ca-cert-file");

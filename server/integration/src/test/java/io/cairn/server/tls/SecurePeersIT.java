@@ -3,6 +3,7 @@ package io.cairn.server.tls;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.server.CapturedLog;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.PeerServer;
@@ -103,7 +104,7 @@ class SecurePeersIT {
         try (RunningServer primary = RunningServer.start();
                 RunningServer replica = cairn(port);
                 RespClient client = new RespClient(replica.port());
-                CapturedLog log = new CapturedLog()) {
+                CapturedLog log = new CapturedLog("io.cairn.server.tls")) {
             client.succeed("REPLICAOF", "127.0.0.1", primary.port());
             log.await("the peer does not use TLS");
             client.succeed("CONFIG", "SET", "tls-replication", "no");

@@ -61,10 +61,15 @@ public final class RunningServer implements AutoCloseable {
 
     /** A node of a real cluster, which knows no other yet, and takes none for dead however long the machine stands still. */
     public static RunningServer clusterNode(String... directives) throws IOException {
+        return clusterNode(StepObserver.NONE, directives);
+    }
+
+    /** The same, with an observer of the engine's steps. */
+    public static RunningServer clusterNode(StepObserver steps, String... directives) throws IOException {
         List<String> all = new ArrayList<>(List.of("--cluster-enabled", "yes", "--cluster-node-timeout", "600000"));
         all.addAll(List.of("--cluster-port", Integer.toString(FreePort.find())));
         all.addAll(List.of(directives));
-        return start(all.toArray(String[]::new));
+        return start(steps, all.toArray(String[]::new));
     }
 
     /** A node of the cluster that {@code cluster} makes. */

@@ -163,11 +163,28 @@ final class ManualFailover {
         if (replica != null && !nodes.myself().isPrimary()) {
             end();
         } else if (ports.nowMillis() > untilMillis) {
-            LOG.warn("manual failover timed out after {} ms", ports.settings().manualFailoverMillis());
+            LOG.warn(
+                    "manual failover timed out after {} ms because {}",
+                    ports.settings().manualFailoverMillis(),
+                    obstacle());
             end();
         } else if (replica != null && messenger.isPaused && !replica.is(NodeFlag.FAILED)) {
             messenger.heartbeat(replica.link, BusMessage.Type.PING);
         }
+    }
+
+    /** Describes the step that the failover has not completed. */
+    private String obstacle() {
+        if (successor != null) {
+            return messenger.isPaused ? "the replica has not taken over" : "writes in progress have not completed";
+        }
+        if (isReady()) {
+            return "this replica has not been elected and promoted";
+        }
+        return offset < 0
+                ? "the primary has not paused its writes"
+                : "this replica has not applied all writes of the primary primaryOffset=" + offset + " replicaOffset="
+                        + ports.offset();
     }
 
     void end() {

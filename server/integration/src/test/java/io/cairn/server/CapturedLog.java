@@ -1,4 +1,4 @@
-package io.cairn.server.tls;
+package io.cairn.server;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -9,28 +9,31 @@ import java.util.List;
 import org.slf4j.LoggerFactory;
 
 /**
- * Captures the log lines of the TLS package in this process.
+ * Captures the log lines of one package in this process.
  *
  * <p><i>Thread-safe.</i>
  */
-final class CapturedLog implements AutoCloseable {
-    private final Logger logger = (Logger) LoggerFactory.getLogger("io.cairn.server.tls");
+public final class CapturedLog implements AutoCloseable {
+    private final Logger logger;
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
 
-    CapturedLog() {
+    /** Starts to capture the package with this name, including its subpackages. */
+    public CapturedLog(String name) {
+        logger = (Logger) LoggerFactory.getLogger(name);
         lines.start();
         logger.addAppender(lines);
     }
 
     /** The lines that contain the text. */
-    List<String> with(String text) {
+    public List<String> with(String text) {
         return List.copyOf(lines.list).stream()
                 .map(ILoggingEvent::getFormattedMessage)
                 .filter(line -> line.contains(text))
                 .toList();
     }
 
-    void await(String text) throws IOException {
+    /** Waits for a line that contains the text. */
+    public void await(String text) throws IOException {
         Await.awaitText(text, () -> String.join("\n", with("")));
     }
 
