@@ -28,6 +28,7 @@ import redis.clients.jedis.exceptions.JedisException;
  */
 final class Shard implements AutoCloseable {
     private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(3);
+    private static final long CATCH_UP_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long POLL_MILLIS = 500;
     private static final long MAX_APPLY_LAG_MILLIS = 1_000;
 
@@ -145,10 +146,10 @@ final class Shard implements AutoCloseable {
         return primaries + " -> " + awaitPrimary().name();
     }
 
-    /** Runs CLUSTER FAILOVER once the node has little apply lag, unless it is the primary already. */
+    /** Runs CLUSTER FAILOVER unless the node is the primary already. It first gets a minute to reduce its apply lag. */
     void promote(ServerProcess node) throws IOException, InterruptedException {
         if (!awaitPrimary().equals(node)) {
-            await("node " + node.name() + " to catch up", () -> hasLittleApplyLag(node));
+            within(CATCH_UP_NANOS, () -> hasLittleApplyLag(node)); // Under overload, only the pause lets it catch up.
             try (Jedis jedis = node.client()) {
                 jedis.clusterFailover();
             }
