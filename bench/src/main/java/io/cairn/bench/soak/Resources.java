@@ -27,9 +27,6 @@ import java.util.stream.Stream;
  * <p>The first third of the samples is the warm-up. A resource has levelled off if its median in the last third exceeds
  * that in the middle third by no more than its tolerance. Medians ignore the peaks of compactions and backups.
  *
- * <p>The samples of a restarted node come from several processes, whose usage depends on their age and on the roles that
- * they have had. Such a node may therefore also grow to the usage of the long-lived one, which has had all roles.
- *
  * <p><i>Confined to the main thread.</i>
  */
 final class Resources {
@@ -49,10 +46,6 @@ final class Resources {
             this.label = label;
             this.percent = percent;
             this.amount = amount;
-        }
-
-        boolean belongsToProcess() {
-            return this != FILES && this != DISK;
         }
     }
 
@@ -93,7 +86,7 @@ final class Resources {
     }
 
     /** Returns the medians of the thirds, and reports each resource that has not levelled off. */
-    ResultTable judge(String longLived, Consumer<String> failures) {
+    ResultTable judge(Consumer<String> failures) {
         ResultTable table =
                 new ResultTable("Median of each third", "resource", "first", "middle", "last", "growth", "peak");
         samples.forEach((series, values) -> {
@@ -104,12 +97,7 @@ final class Resources {
             }
             long middle = median(values, 1);
             long last = median(values, 2);
-            List<Long> reference =
-                    series.kind.belongsToProcess() ? samples.get(new Series(longLived, series.kind)) : null;
-            boolean isWithinReference =
-                    !series.owner.equals(longLived) && reference != null && last <= median(reference, 2);
-            if (last - middle > Math.max(series.kind.amount, middle * series.kind.percent / 100)
-                    && !isWithinReference) {
+            if (last - middle > Math.max(series.kind.amount, middle * series.kind.percent / 100)) {
                 failures.accept(name + " did not level off: it grew from " + middle + " to " + last);
             }
             table.row(

@@ -131,7 +131,7 @@ public final class SoakCommand implements Callable<Integer> {
             Client client = new Client(shard.nodes(), this::fail);
             soak(shard, client, workload);
             attempt("stopping the backups", shard::stopBackups);
-            ResultTable usage = resources.judge(shard.longLived().name(), megabytes == 0 ? growth -> {} : this::fail);
+            ResultTable usage = resources.judge(megabytes == 0 ? growth -> {} : this::fail);
             print("%s", usage);
             report.table(usage).fact("requests", client.replies.get());
             attempt("reading back", () -> readBack(client, workload));

@@ -31,23 +31,6 @@ class ResourcesTest {
     }
 
     @Test
-    void allowsTheProcessOfARestartedNodeToGrowToTheUsageOfTheLongLivedOne() {
-        Resources resources = new Resources();
-        for (Kind kind : List.of(Kind.MEMORY, Kind.DISK)) {
-            List.of(268, 268, 268).forEach(value -> resources.add("a", kind, value));
-            List.of(243, 249, 268).forEach(value -> resources.add("b", kind, value));
-        }
-        List.of(243, 249, 269).forEach(value -> resources.add("c", Kind.MEMORY, value));
-        List<String> failures = new ArrayList<>();
-        resources.judge("a", failures::add);
-        assertEquals(
-                List.of(
-                        "b: disk MiB did not level off: it grew from 249 to 268",
-                        "c: RSS MiB did not level off: it grew from 249 to 269"),
-                failures);
-    }
-
-    @Test
     void failsWithTooFewSamples() {
         assertEquals(List.of("a: threads has too few samples"), failures(Kind.THREADS, 30, 30));
     }
@@ -76,7 +59,7 @@ class ResourcesTest {
             resources.add("a", kind, value);
         }
         List<String> failures = new ArrayList<>();
-        resources.judge("a", failures::add);
+        resources.judge(failures::add);
         return failures;
     }
 }
