@@ -6,14 +6,16 @@ import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.SyncPolicy;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
  * Measures for how long this node's own storage has made no progress with the work that waits for it, whatever the cause.
  *
- * <p>It watches the appends to the WAL, its syncs, the flushes that writers wait for, and the refusal of writes. Work that
- * never reaches the storage does not count, so neither does a wait for a script, a pause, a replica or eviction.
+ * <p>It watches the appends to the WAL, its syncs, the flushes that writers wait for, the {@linkplain #watch writes of state
+ * files}, and the refusal of writes. Work that never reaches the storage does not count, so neither does a wait for a
+ * script, a pause, a replica or eviction.
  *
  * <p>Each call samples counters, and neither touches the disk nor takes a lock that is held during I/O. A fault is measured
  * from the first call that sees it. The engine must have its data.
@@ -26,6 +28,13 @@ public final class StorageWatch {
 
     /** How much longer a sync may take while no client waits for it. */
     private static final long BACKGROUND_SYNC_MILLIS = 2_000;
+
+    /** A short write to the data directory. */
+    @FunctionalInterface
+    public interface StateWrite<E extends Exception> {
+        /** Writes and syncs the file. */
+        void run() throws E;
+    }
 
     /** One kind of work, which is stalled while some is pending and a counter of completed work is unchanged. */
     private static final class Progress {
@@ -50,11 +59,24 @@ public final class StorageWatch {
     private final Progress syncs = new Progress();
     private final Progress flushes = new Progress();
     private final Progress admissions = new Progress();
+    private final Progress stateWrites = new Progress();
+    private final AtomicLong stateWritesBegun = new AtomicLong();
+    private final AtomicLong stateWritesEnded = new AtomicLong();
 
     StorageWatch(EngineContext context, BooleanSupplier hasSpaceAsPrimary, Predicate<CommitLog> isSyncing) {
         this.context = context;
         this.hasSpaceAsPrimary = hasSpaceAsPrimary;
         this.isSyncing = isSyncing;
+    }
+
+    /** Runs a write that can keep this node from appending to the WAL, so that no other work would reveal a hung disk. */
+    public <E extends Exception> void watch(StateWrite<E> write) throws E {
+        stateWritesBegun.incrementAndGet();
+        try {
+            write.run();
+        } finally {
+            stateWritesEnded.incrementAndGet();
+        }
     }
 
     /** Returns for how long the storage has been stalled, failing or refusing writes, or 0 if it is not. */
@@ -85,6 +107,8 @@ public final class StorageWatch {
                 admissions.stalledMillis(refuses, 0, now),
                 flushes.stalledMillis(store.isBehind(), context.changeCount() + flushSteps, now));
         longest = Math.max(longest, appends.stalledMillis(keyspace.hasPendingAppend(), keyspace.end(), now));
+        long ended = stateWritesEnded.get();
+        longest = Math.max(longest, stateWrites.stalledMillis(stateWritesBegun.get() > ended, ended, now));
         CommitLog wal = keyspace.wal();
         long syncMillis = syncs.stalledMillis(isSyncing.test(wal), wal.syncedFiles(), now);
         boolean isAwaited = wal.policy() == SyncPolicy.ALWAYS || wal.isBehind();

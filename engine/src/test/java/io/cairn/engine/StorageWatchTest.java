@@ -2,6 +2,7 @@ package io.cairn.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.EngineOptions;
@@ -60,6 +61,19 @@ class StorageWatchTest {
         beginWrite().commit();
         blocks.close();
         assertEquals(List.of(MINUTE, MINUTE), seen);
+        assertEquals(0, faultAfter(MINUTE));
+    }
+
+    @Test
+    void measuresEachWriteOfAStateFileUntilItEndsOrFails() {
+        watch.watch(() -> assertEquals(MINUTE, faultAfter(MINUTE)));
+        assertThrows(
+                IOException.class,
+                () -> watch.watch(() -> {
+                    assertEquals(MINUTE, faultAfter(MINUTE));
+                    assertEquals(MINUTE, watch.giveWayMillis());
+                    throw new IOException("the disk has failed");
+                }));
         assertEquals(0, faultAfter(MINUTE));
     }
 

@@ -401,7 +401,7 @@ public final class Replication {
                 return;
             }
             long end = engine.offset();
-            promoteEngine();
+            engine.storageWatch().watch(this::promoteEngine); // The other nodes already regard this one as the primary.
             fetch = null;
             leader.fetched(ended.donor(), engine.offset() < end ? null : ended.copied());
         });

@@ -57,7 +57,16 @@ final class FaultyDisk {
 
     /** Takes effect at once. The file is not truncated, because the process has mapped it. */
     void set(State next) throws IOException {
-        Files.write(state, new byte[] {(byte) next.ordinal()}, StandardOpenOption.WRITE);
+        set(next, 0);
+    }
+
+    private void set(State next, int syncs) throws IOException {
+        Files.write(state, new byte[] {(byte) next.ordinal(), (byte) syncs}, StandardOpenOption.WRITE);
+    }
+
+    /** Lets that many syncs complete, and blocks the following ones. */
+    void hangAfterSyncs(int count) throws IOException {
+        set(State.SYNCS_HUNG, count);
     }
 
     /** Makes the next process believe that the machine has restarted. */

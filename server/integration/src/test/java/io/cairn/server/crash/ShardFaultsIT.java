@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
@@ -39,6 +40,11 @@ class ShardFaultsIT {
     private static final int WRITES_PER_FAULT = 250;
 
     private static final int WRITES_PER_REPAIR = 20;
+
+    /** These take longer than a manual failover needs to pause the writes. */
+    private static final int WRITES_PER_PROMOTION = 50;
+
+    private static final int SYNCS_PER_PROMOTION = 20;
 
     private enum Fault {
         HUNG,
@@ -103,6 +109,27 @@ class ShardFaultsIT {
             }
         } while (System.nanoTime() - endNanos < 0);
         step = "the end";
+        awaitHealthyPrimary();
+        writer.close();
+        requireAllWrites();
+    }
+
+    /** A promotion stores several files, and the node appends nothing to its WAL meanwhile. */
+    @Test
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    void twoSoundNodesAcceptWritesWhereverAPromotionHangs() throws Exception {
+        createShard();
+        writer = new ShardWriter(nodes.stream().map(node -> node.port).toList());
+        for (int syncs = 0; syncs <= SYNCS_PER_PROMOTION; syncs++) {
+            FaultyNode victim = others(awaitHealthyPrimary()).get(syncs % 2);
+            step = "a hang after " + syncs + " syncs port=" + victim.port;
+            LOG.info("inflicting {}", step);
+            victim.disk.hangAfterSyncs(syncs);
+            victim.call("CLUSTER", "FAILOVER");
+            awaitWritesWithout(victim, WRITES_PER_PROMOTION);
+            recordPause("fault=hung_promotion");
+            victim.disk.set(State.GOOD);
+        }
         awaitHealthyPrimary();
         writer.close();
         requireAllWrites();

@@ -1,7 +1,8 @@
 /*
  * A preloaded library that makes the files below $FAULTY_DIRECTORY behave like those of a faulty volume. The first byte
- * of the file $FAULTY_STATE selects the fault, and can change at any time. The process reads its boot ID from the file
- * $FAULTY_BOOT_ID, so that a test can simulate a reboot. See FaultyDisk.java.
+ * of the file $FAULTY_STATE selects the fault, and can change at any time. The second one counts down the syncs that
+ * still complete before the others hang. The process reads its boot ID from the file $FAULTY_BOOT_ID, so that a test can
+ * simulate a reboot. See FaultyDisk.java.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -21,13 +22,13 @@
 /* In the order of FaultyDisk.State. */
 enum { GOOD, HUNG, SYNCS_HUNG, FAILING, FULL, NEARLY_FULL };
 
-static const volatile char *state;
+static volatile char *state;
 static const char *directory, *boot_id;
 
 __attribute__((constructor)) static void start(void) {
     directory = getenv("FAULTY_DIRECTORY");
     boot_id = getenv("FAULTY_BOOT_ID");
-    void *mapped = mmap(NULL, 1, PROT_READ, MAP_SHARED, openat(AT_FDCWD, getenv("FAULTY_STATE"), O_RDONLY), 0);
+    void *mapped = mmap(NULL, 2, PROT_READ | PROT_WRITE, MAP_SHARED, openat(AT_FDCWD, getenv("FAULTY_STATE"), O_RDWR), 0);
     if (!directory || !boot_id || mapped == MAP_FAILED) {
         perror("faulty-disk");
         _exit(99);
@@ -48,6 +49,9 @@ static int admit(int fd, int is_sync) {
     ssize_t length = readlink(link, path, sizeof path - 1);
     path[length > 0 ? length : 0] = 0;
     if (!is_affected(path)) return 1;
+    for (char left; is_sync && (left = state[1]) > 0;) {
+        if (__sync_bool_compare_and_swap(state + 1, left, left - 1)) return 1;
+    }
     char now;
     while ((now = *state) == HUNG || (now == SYNCS_HUNG && is_sync)) usleep(10000);
     if (now != FAILING && (now != FULL || is_sync)) return 1;
