@@ -98,7 +98,8 @@ class FormerVersionIT {
                 "f1b3e660-rocksdb-killed",
                 "f1b3e660-cluster-killed",
                 "1.0.0-rocksdb-killed",
-                "1.0.0-memory-killed"
+                "1.0.0-memory-killed",
+                "1.0.0-cluster-killed"
             })
     void opensTheDirectoryOfAReleasedVersion(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
