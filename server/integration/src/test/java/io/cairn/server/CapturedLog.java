@@ -26,10 +26,12 @@ public final class CapturedLog implements AutoCloseable {
 
     /** The lines that contain the text. */
     public List<String> with(String text) {
-        return List.copyOf(lines.list).stream()
-                .map(ILoggingEvent::getFormattedMessage)
-                .filter(line -> line.contains(text))
-                .toList();
+        synchronized (lines) { // The appender holds this monitor while it appends.
+            return lines.list.stream()
+                    .map(ILoggingEvent::getFormattedMessage)
+                    .filter(line -> line.contains(text))
+                    .toList();
+        }
     }
 
     /** Waits for a line that contains the text. */

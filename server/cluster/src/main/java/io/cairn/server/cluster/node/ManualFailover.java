@@ -181,10 +181,13 @@ final class ManualFailover {
         if (isReady()) {
             return "this replica has not been elected and promoted";
         }
-        return offset < 0
-                ? "the primary has not paused its writes"
-                : "this replica has not applied all writes of the primary primaryOffset=" + offset + " replicaOffset="
-                        + ports.offset();
+        if (offset < 0) {
+            return "the primary has not paused its writes";
+        }
+        long lagBytes = offset - ports.offset();
+        return lagBytes > 0
+                ? "this replica has not applied all writes of the primary lagBytes=" + lagBytes
+                : "the primary has resumed writes";
     }
 
     void end() {
