@@ -108,7 +108,7 @@ public final class StorageWatch {
                 flushes.stalledMillis(store.isBehind(), context.changeCount() + flushSteps, now));
         longest = Math.max(longest, appends.stalledMillis(keyspace.hasPendingAppend(), keyspace.end(), now));
         long ended = stateWritesEnded.get();
-        longest = Math.max(longest, stateWrites.stalledMillis(stateWritesBegun.get() > ended, ended, now));
+        longest = Math.max(longest, stateWrites.stalledMillis(stateWritesBegun.get() > ended, ended + flushSteps, now));
         CommitLog wal = keyspace.wal();
         long syncMillis = syncs.stalledMillis(isSyncing.test(wal), wal.syncedFiles(), now);
         boolean isAwaited = wal.policy() == SyncPolicy.ALWAYS || wal.isBehind();

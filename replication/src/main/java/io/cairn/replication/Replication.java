@@ -383,7 +383,7 @@ public final class Replication {
                     new ReplicaLink(address.host(), address.port(), false, context, voter, feeds::dropAll);
             toDonor.fetchFrom(donor);
             fetch = new TailFetch(engine, donor.node(), toDonor);
-            engine.follow();
+            engine.storageWatch().watch(engine::follow); // The other nodes still regard this one as the primary.
             feeds.dropAll("this node is fetching the end of the WAL");
             feeds.waiters().abandon();
             // Blocked clients must be released as in any demotion, but the configured role stays the same.
@@ -401,7 +401,7 @@ public final class Replication {
                 return;
             }
             long end = engine.offset();
-            engine.storageWatch().watch(this::promoteEngine); // The other nodes already regard this one as the primary.
+            engine.storageWatch().watch(this::promoteEngine);
             fetch = null;
             leader.fetched(ended.donor(), engine.offset() < end ? null : ended.copied());
         });

@@ -49,6 +49,11 @@ final class LinkQuorum {
         this.donor = donor;
     }
 
+    /** Whether this node is a candidate that fetches a WAL over this link. */
+    boolean isFetching() {
+        return donor != null;
+    }
+
     /** The report of the node that the last handshake decided to follow, or null if it sent none. */
     @Nullable
     Report source() {

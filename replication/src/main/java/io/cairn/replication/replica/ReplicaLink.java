@@ -615,7 +615,7 @@ public final class ReplicaLink {
 
     private void partialResync(@Nullable WalIdentity primary) throws IOException {
         if (primary != null && !primary.id().equals(engine.identity().id())) {
-            if (!engine.adopt(primary, this::isFollowed)) {
+            if (!adopt(primary)) {
                 return;
             }
             historyChanged.accept("primary continues under id " + primary.id());
@@ -623,6 +623,16 @@ public final class ReplicaLink {
         downloads.discard();
         statistics.partialResyncCompleted();
         goOnline("partial resynchronization");
+    }
+
+    /** A node that fetches a WAL is the primary for the others, and must give way if its disk hangs here. */
+    private boolean adopt(WalIdentity primary) {
+        if (!quorum.isFetching()) {
+            return engine.adopt(primary, this::isFollowed);
+        }
+        boolean[] isAdopted = new boolean[1];
+        engine.storageWatch().watch(() -> isAdopted[0] = engine.adopt(primary, this::isFollowed));
+        return isAdopted[0];
     }
 
     /** Whether this link may still modify the keyspace. The role can change while a reply is being handled. */

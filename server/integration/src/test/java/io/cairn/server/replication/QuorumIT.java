@@ -6,17 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.server.differential.Peer;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -153,6 +157,37 @@ class QuorumIT {
         primary.follow(behind);
         awaitValue(primary, "later");
         behind.awaitCounting(2);
+    }
+
+    @Test
+    void stalledWritesOfStateFilesDuringAFetchAreAStorageFault() throws Exception {
+        RestartableNode primary = node(1).start();
+        RestartableNode behind = node(1).startAsReplicaOf(primary);
+        RestartableNode ahead = node(1).startAsReplicaOf(primary);
+        primary.awaitCounting(2);
+        behind.awaitInfo("quorum_members:3");
+        behind.stop();
+        write(primary, "acknowledged");
+        primary.stop();
+        behind.startAsReplicaOf(primary).promote();
+
+        List<Step> noticed = new CopyOnWriteArrayList<>();
+        behind.observe(step -> {
+            if (step == Step.BEFORE_CURRENT || step == Step.IDENTITY_LOGGED) {
+                try {
+                    await("the stall at " + step + " counts", () -> behind.giveWayMillis() > 0);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+                noticed.add(step);
+            }
+        });
+        ahead.follow(behind);
+        behind.awaitCounting(1);
+        behind.observe(StepObserver.NONE);
+        assertEquals(
+                List.of(Step.BEFORE_CURRENT, Step.IDENTITY_LOGGED, Step.IDENTITY_LOGGED, Step.BEFORE_CURRENT), noticed);
+        assertEquals("acknowledged", behind.text("GET", "key"));
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.cairn.server.replication;
 import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
@@ -27,7 +28,8 @@ final class RestartableNode implements AutoCloseable {
     private final int port = FreePort.find();
     private final List<String> directives;
     private Path directory;
-    private @Nullable RunningServer server;
+    private volatile @Nullable RunningServer server;
+    private volatile StepObserver steps = StepObserver.NONE;
 
     RestartableNode(Path directory, int acks, String... more) throws IOException {
         this.directory = directory;
@@ -50,12 +52,22 @@ final class RestartableNode implements AutoCloseable {
         directory = other;
     }
 
+    /** Reports the engine's steps from now on. */
+    void observe(StepObserver observer) {
+        steps = observer;
+    }
+
+    /** Returns the duration of the storage fault. The observer may call this, even while commands are blocked. */
+    long giveWayMillis() {
+        return Objects.requireNonNull(server).storageWatch().giveWayMillis();
+    }
+
     /** Starts the server as a primary, unless the directives say otherwise. */
     RestartableNode start(String... more) throws IOException {
         List<String> all = new ArrayList<>(directives);
         all.addAll(List.of("--dir", Files.createDirectories(directory).toString()));
         all.addAll(List.of(more));
-        server = RunningServer.start(all.toArray(String[]::new));
+        server = RunningServer.start(step -> steps.at(step), all.toArray(String[]::new));
         return this;
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.testing.server;
 
+import io.cairn.engine.StorageWatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.server.Server;
@@ -134,6 +135,11 @@ public final class RunningServer implements AutoCloseable {
 
     public EngineContext context() {
         return server.engine().context();
+    }
+
+    /** Measures the faults of the server's storage. */
+    public StorageWatch storageWatch() {
+        return server.engine().storageWatch();
     }
 
     /** Where its data is. */
