@@ -1,0 +1,22 @@
+package io.cairn.testing;
+
+/**
+ * Tells a test how much of itself to run. The property {@code cairn.tier} names the tier, and is {@code full} unless
+ * {@code bin/cairn-test} sets another. Whole classes and methods are assigned to a tier with the tags {@code smoke} and
+ * {@code full} instead.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class Tier {
+    private Tier() {}
+
+    /** Whether this run includes all seeds, rounds and peers. */
+    public static boolean isFull() {
+        return System.getProperty("cairn.tier", "full").equals("full");
+    }
+
+    /** Returns {@code forFull} in a full run, and otherwise {@code forCi}, which must still reach the mechanism. */
+    public static <T> T choose(T forCi, T forFull) {
+        return isFull() ? forFull : forCi;
+    }
+}
