@@ -28,6 +28,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code bin/cairn-server} as a user would, on the jar that this build has made. */
 class LauncherIT {
@@ -197,6 +199,44 @@ class LauncherIT {
                 """;
         Result result = run(dir, Map.of(), "bash", "-c", script, ROOT + "/bin/.build");
         assertEquals("locked\nreleased\n", result.output(), result.errors());
+    }
+
+    /** The second probe runs while the first still holds its lock. */
+    @ParameterizedTest
+    @ValueSource(strings = {"flock", "perl"})
+    void doesNotTakeAnotherProbeForABuild(String locker) throws Exception {
+        String script = """
+                . "$0"
+                ln -s "$(type -P "$1")" "$1"
+                PATH=$PWD
+                : >launch-build.lock
+                eval "original_$(declare -f lock_build)"
+                lock_build() {
+                    original_lock_build "$@" || return
+                    (lock_build() { original_lock_build "$@"; }; being_built ./a.jar && echo building || echo idle)
+                }
+                being_built ./a.jar || echo idle
+                """;
+        Result result = run(dir, Map.of(), "bash", "-c", script, ROOT + "/bin/.build", locker);
+        assertEquals("idle\nidle\n", result.output(), result.errors());
+    }
+
+    /** The class archive is valid only for a jar with the same modification time. */
+    @Test
+    void leavesTheJarUntouchedAfterWaitingForAnotherLauncher() throws Exception {
+        Path jar = Files.writeString(dir.resolve("a.jar"), "built by the other launcher");
+        Files.setLastModifiedTime(jar, FileTime.fromMillis(1000));
+        String script = """
+                CAIRN_ROOT=$PWD
+                . "$0"
+                being_built() { :; }
+                find_jdk() { :; }
+                mvn() { :; }
+                build_jar a a.jar
+                """;
+        Result result = run(dir, Map.of(), "bash", "-c", script, ROOT + "/bin/.build");
+        assertEquals(0, result.status(), result.errors());
+        assertEquals(FileTime.fromMillis(1000), Files.getLastModifiedTime(jar));
     }
 
     /** A search path in which {@code uname} reports the given system. */
