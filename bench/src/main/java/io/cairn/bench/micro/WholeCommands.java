@@ -5,7 +5,6 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.geo.GeoCommands;
-import io.cairn.server.command.streams.StreamCommands;
 import io.cairn.server.command.strings.BitmapCommands;
 import io.cairn.server.execution.ReplayExecutor;
 import io.cairn.server.stats.Counters;
@@ -32,8 +31,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Streams, geo indexes and bitmaps, whose logic is in the command layer: batches of a hundred commands, executed as on
- * a replica and committed to the row store without a WAL or the network. Results are per command.
+ * Geo indexes and bitmaps, for which {@code compare} has no workload: batches of a hundred commands, executed as on a
+ * replica and committed to the row store without a WAL or the network. Results are per command.
  *
  * <p><i>Confined to the benchmark's threads.</i>
  */
@@ -47,8 +46,6 @@ import org.openjdk.jmh.annotations.Warmup;
 public class WholeCommands {
     private static final int COMMANDS = 100;
     private static final int BITS = 1 << 20;
-    private static final String STREAM = "stream";
-    private static final String SHORT_STREAM = "short";
     private static final String PLACES = "places";
     private static final String BITMAP = "bitmap";
 
@@ -56,35 +53,30 @@ public class WholeCommands {
     @Param({"rocksdb", "memory"})
     public String engine = "rocksdb";
 
-    /** The number of stream entries and geo members. */
+    /** The number of geo members. */
     @Param({"1000", "100000"})
     public int elements = 1000;
 
-    private final String value = "x".repeat(Sample.VALUE_BYTES);
     private Scratch scratch;
     private CommittableBatch batch;
     private ReplayExecutor executor;
-    private long nextId = 1;
 
     /** Supplies the arguments of a command. */
     private interface ArgumentSource {
         String[] next();
     }
 
-    /** Fills the streams and the geo index. */
+    /** Fills the geo index. */
     @Setup
     public void open() throws IOException {
         scratch = Scratch.create();
         batch = Sample.openKeyspace(engine, scratch, null);
         batch.mode().streaming(true);
-        List<Command> commands = new ArrayList<>(StreamCommands.commands());
-        commands.addAll(GeoCommands.commands());
+        List<Command> commands = new ArrayList<>(GeoCommands.commands());
         commands.addAll(BitmapCommands.commands());
         executor = new ReplayExecutor(new CommandTable(commands), new Counters(Clock.SYSTEM));
         Random random = new Random(elements);
         for (int from = 0; from < elements; from += COMMANDS) {
-            batch(() -> append(STREAM));
-            batch(() -> append(SHORT_STREAM));
             int[] next = {from};
             batch(() -> place(random, next[0]++));
         }
@@ -115,40 +107,12 @@ public class WholeCommands {
         batch.commit();
     }
 
-    private String[] append(String stream) {
-        return new String[] {"XADD", stream, nextId++ + "-1", "field", value};
-    }
-
     private static String[] place(Random random, int number) {
         return new String[] {"GEOADD", PLACES, degrees(random, 180), degrees(random, 80), "place:" + number};
     }
 
     private static String degrees(Random random, int bound) {
         return Double.toString((random.nextDouble() * 2 - 1) * bound);
-    }
-
-    /** Appends an entry to a growing stream. */
-    @Benchmark
-    @OperationsPerInvocation(COMMANDS)
-    public void streamAdd() {
-        batch(() -> append(STREAM));
-    }
-
-    /** Appends an entry and trims the oldest one. */
-    @Benchmark
-    @OperationsPerInvocation(COMMANDS)
-    public void streamAddAndTrim() {
-        String length = Integer.toString(elements);
-        batch(() -> new String[] {"XADD", SHORT_STREAM, "MAXLEN", length, nextId++ + "-1", "field", value});
-    }
-
-    /** Reads ten entries from a random position. */
-    @Benchmark
-    @OperationsPerInvocation(COMMANDS)
-    public void streamRange() {
-        batch(() -> new String[] {
-            "XRANGE", STREAM, Integer.toString(ThreadLocalRandom.current().nextInt(elements)), "+", "COUNT", "10"
-        });
     }
 
     /** Moves a geo member. */
