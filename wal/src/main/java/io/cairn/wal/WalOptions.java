@@ -12,9 +12,15 @@ import java.util.function.Supplier;
  * @param retentionMillis age after which records may be deleted; 0 means no age limit
  * @param policy when appended bytes are synced
  * @param bootId supplies the kernel's boot id
+ * @param hasSyncThread whether the owner of the WAL starts the thread of its {@link GroupSync}
  */
 public record WalOptions(
-        long segmentBytes, long retentionBytes, long retentionMillis, SyncPolicy policy, Supplier<String> bootId) {
+        long segmentBytes,
+        long retentionBytes,
+        long retentionMillis,
+        SyncPolicy policy,
+        Supplier<String> bootId,
+        boolean hasSyncThread) {
     /** Validates the ranges. */
     public WalOptions {
         if (segmentBytes < 1) {
@@ -26,6 +32,12 @@ public record WalOptions(
         }
     }
 
+    /** Creates the settings of a WAL with a sync thread. */
+    public WalOptions(
+            long segmentBytes, long retentionBytes, long retentionMillis, SyncPolicy policy, Supplier<String> bootId) {
+        this(segmentBytes, retentionBytes, retentionMillis, policy, bootId, true);
+    }
+
     /**
      * The defaults: 64 MiB segments, 4 GiB retained with no age limit, one sync per second, and this machine's boot id.
      */
@@ -35,21 +47,26 @@ public record WalOptions(
 
     /** Returns a copy with the given segment size. */
     public WalOptions withSegmentBytes(long bytes) {
-        return new WalOptions(bytes, retentionBytes, retentionMillis, policy, bootId);
+        return new WalOptions(bytes, retentionBytes, retentionMillis, policy, bootId, hasSyncThread);
     }
 
     /** Returns a copy with the given retention size and time. */
     public WalOptions withRetention(long bytes, long millis) {
-        return new WalOptions(segmentBytes, bytes, millis, policy, bootId);
+        return new WalOptions(segmentBytes, bytes, millis, policy, bootId, hasSyncThread);
     }
 
     /** Returns a copy with the given sync policy. */
     public WalOptions withPolicy(SyncPolicy next) {
-        return new WalOptions(segmentBytes, retentionBytes, retentionMillis, next, bootId);
+        return new WalOptions(segmentBytes, retentionBytes, retentionMillis, next, bootId, hasSyncThread);
     }
 
     /** Returns a copy with the given source of the boot id. */
     public WalOptions withBootId(Supplier<String> next) {
-        return new WalOptions(segmentBytes, retentionBytes, retentionMillis, policy, next);
+        return new WalOptions(segmentBytes, retentionBytes, retentionMillis, policy, next, hasSyncThread);
+    }
+
+    /** Returns a copy for a simulation, which decides by itself when the WAL is synced. */
+    public WalOptions withoutSyncThread() {
+        return new WalOptions(segmentBytes, retentionBytes, retentionMillis, policy, bootId, false);
     }
 }

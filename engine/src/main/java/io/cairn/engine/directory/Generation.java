@@ -120,7 +120,8 @@ public final class Generation implements Closeable {
             state.writeTo(batch, 0);
             store.write(batch);
             store.flush();
-            return running(data, name, new Keyspace(store, wal, state), firstImage(data, options, name, store, base));
+            Keyspace keyspace = new Keyspace(store, wal, state);
+            return running(data, options, name, keyspace, firstImage(data, options, name, store, base));
         } catch (IOException | RuntimeException e) {
             close(store, wal, e);
             throw e;
@@ -170,17 +171,18 @@ public final class Generation implements Closeable {
             Keyspace keyspace = new Keyspace(store, wal, state);
             keyspace.restored(wal.identity());
             if (!options.memory()) {
-                return running(data, name, keyspace, null);
+                return running(data, options, name, keyspace, null);
             }
             wal.floor(state.offset());
-            return running(data, name, keyspace, image(data, name, state.offset()));
+            return running(data, options, name, keyspace, image(data, name, state.offset()));
         } catch (IOException | RuntimeException e) {
             close(store, wal, e);
             throw e;
         }
     }
 
-    static Generation running(DataDirectory data, String name, Keyspace keyspace, @Nullable Image image)
+    static Generation running(
+            DataDirectory data, EngineOptions options, String name, Keyspace keyspace, @Nullable Image image)
             throws IOException {
         if (!(keyspace.wal() instanceof Wal wal)) {
             return new Generation(name, keyspace, null, image, null);
@@ -195,7 +197,9 @@ public final class Generation implements Closeable {
             points.dropBefore(wal.start()); // the WAL that follows them may have been deleted
         }
         GroupSync sync = new GroupSync(wal, Stopwatch::nanos);
-        sync.start();
+        if (options.wal().hasSyncThread()) {
+            sync.start();
+        }
         return new Generation(name, keyspace, sync, image, points);
     }
 
@@ -505,7 +509,7 @@ public final class Generation implements Closeable {
         Keyspace same = keyspace.with(cut);
         same.restored(cut.identity());
         cut.floor(wal.floor());
-        return running(data, name, same, image);
+        return running(data, options, name, same, image);
     }
 
     /**

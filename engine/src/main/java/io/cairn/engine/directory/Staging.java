@@ -397,7 +397,7 @@ public final class Staging implements Closeable {
         WalIdentity identity = state().identity();
         AppliedState stored = readState(opened);
         stored.restored(identity);
-        Generation generation = Generation.running(data, name, new Keyspace(opened, wal, stored), image);
+        Generation generation = Generation.running(data, options, name, new Keyspace(opened, wal, stored), image);
         phase = Phase.PUBLISHED;
         return generation;
     }

@@ -43,6 +43,9 @@ public interface DiskStore extends RowStore {
     /** Whether a flush is in progress, so that {@link #persisted} will soon see newer data. */
     boolean isFlushing();
 
+    /** Waits until the journal is up to date, so that a simulated crash leaves the same rows in every run. */
+    void awaitJournal();
+
     /** Registers a task for each flush. It starts once the rows are fixed, and ends before they become durable. */
     void beforeFlush(Runnable work);
 

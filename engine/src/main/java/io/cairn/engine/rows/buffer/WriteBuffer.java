@@ -51,6 +51,7 @@ public final class WriteBuffer {
     private static final Logger LOG = LoggerFactory.getLogger(WriteBuffer.class);
     private static final long POLL_NANOS = 250_000_000;
     private static final long IDLE_POLL_NANOS = 1_000_000_000;
+    private static final long JOURNAL_POLL_NANOS = 1_000_000;
     private static final int OUT_OF_MEMORY_RETRIES = 40;
 
     /** How long a frame stays open at most. After a crash, a cold JVM must replay the commands of this period. */
@@ -109,6 +110,7 @@ public final class WriteBuffer {
     private volatile long addedBytes;
     private volatile long filledBytes; // unlike addedBytes, without the rows that were updated in place
     private volatile long flushedFrame;
+    private volatile long journaledFrame; // the last one that the journal thread has handled
     private volatile @Nullable StorageException failure;
     private volatile @Nullable StoreFullException fullDisk; // why the frozen memtable cannot be flushed
     private volatile boolean closed;
@@ -130,6 +132,7 @@ public final class WriteBuffer {
         this.memtables = new Memtables(new Memtable(memtableBytes, null), null);
         this.journal = new Journal(directory);
         journal.read(flushedFrame, this::recover);
+        journaledFrame = lastFrame;
         memtables.active.records.seal();
         updateFillLevel();
         flusher.start();
@@ -397,6 +400,7 @@ public final class WriteBuffer {
                     continue;
                 }
                 journal.append(frames.remove());
+                journaledFrame = frame.number();
             } else if (!isUnsealed || failure != null) {
                 LockSupport.park(this);
             } else if (Stopwatch.nanos() - sealNanos < 0) {
@@ -410,6 +414,18 @@ public final class WriteBuffer {
         frames.forEach(journal::append);
         journal.flushed(flushedFrame);
         journal.close();
+    }
+
+    /** Waits until the journal thread has handled everything that was added before the call. */
+    public void awaitJournal() {
+        long[] last = {0};
+        whileAdding(() -> {
+            sealUnlessFailed();
+            last[0] = lastFrame;
+        });
+        while (journaledFrame < last[0] && !closed) {
+            LockSupport.parkNanos(this, JOURNAL_POLL_NANOS);
+        }
     }
 
     private void sealUnlessFailed() {

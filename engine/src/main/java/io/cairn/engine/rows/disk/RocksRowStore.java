@@ -676,6 +676,11 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
+    public void awaitJournal() {
+        buffer.awaitJournal();
+    }
+
+    @Override
     public void beforeFlush(Runnable work) {
         beforeFlush = work;
     }
