@@ -13,6 +13,7 @@ import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.snapshot.chunk.ChunkPosition;
+import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Subscription;
@@ -33,6 +34,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +60,8 @@ public final class ReplicaFeeds {
     private final Engine engine;
     private final Supplier<ReplicationSettings> settings;
     private final Executor snapshots;
+    private final Executor encoders;
+    private final LongSupplier heapBytes;
     private final Clock clock;
     private final SharedCheckpoints checkpoints;
     private final SnapshotThrottle throttle;
@@ -84,9 +88,25 @@ public final class ReplicaFeeds {
      * @param snapshots runs tasks that send snapshots, clean up after them or read the WAL, each on its own thread
      */
     public ReplicaFeeds(Engine engine, Supplier<ReplicationSettings> settings, Executor snapshots) {
+        this(engine, settings, snapshots, snapshots, Runtime.getRuntime()::totalMemory);
+    }
+
+    /**
+     * @param encoders runs the tasks that encode chunks for a sender, each on its own thread. They only read its
+     *     checkpoint, so a simulation need not schedule them.
+     * @param heapBytes supplies the field {@code used-mem} of an RDB stream
+     */
+    public ReplicaFeeds(
+            Engine engine,
+            Supplier<ReplicationSettings> settings,
+            Executor snapshots,
+            Executor encoders,
+            LongSupplier heapBytes) {
         this.engine = engine;
         this.settings = settings;
         this.snapshots = snapshots;
+        this.encoders = encoders;
+        this.heapBytes = heapBytes;
         this.clock = engine.clock();
         this.checkpoints = new SharedCheckpoints(engine, settings, snapshots);
         this.throttle = new SnapshotThrottle(settings, clock);
@@ -432,11 +452,11 @@ public final class ReplicaFeeds {
         });
         long startedMillis = clock.monotonicMillis();
         if (token != null) {
-            sender.sendChunks(token, reason, snapshots);
+            sender.sendChunks(token, reason, encoders);
         } else if (withMark) {
-            sender.sendUntilMark(engine.options().newId().get(), sender.header(clock.wallMillis()));
+            sender.sendUntilMark(engine.options().newId().get(), header(sender));
         } else {
-            sender.sendWithLength(engine.options().directory(), sender.header(clock.wallMillis()));
+            sender.sendWithLength(engine.options().directory(), header(sender));
         }
         sender.progress().finish();
         onPeerThread(feed, () -> feed.sent(token != null || withMark));
@@ -446,6 +466,10 @@ public final class ReplicaFeeds {
                 lease.checkpoint().keys(),
                 sender.output().sentBytes(),
                 clock.monotonicMillis() - startedMillis);
+    }
+
+    private RdbHeader header(SnapshotSender sender) {
+        return sender.header(clock.wallMillis(), heapBytes.getAsLong());
     }
 
     private interface PeerTask {

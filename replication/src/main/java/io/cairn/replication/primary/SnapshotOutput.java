@@ -24,7 +24,7 @@ final class SnapshotOutput implements RdbOutput {
     private final Clock clock;
     private final LongSupplier walBytes;
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition changed = lock.newCondition();
+    private final Condition changed;
     private boolean canSend = true;
     private boolean cancelled;
     private volatile boolean hasTimedOut;
@@ -41,6 +41,7 @@ final class SnapshotOutput implements RdbOutput {
         this.throttle = throttle;
         this.clock = clock;
         this.walBytes = walBytes;
+        this.changed = clock.newCondition(lock);
     }
 
     long sentBytes() {

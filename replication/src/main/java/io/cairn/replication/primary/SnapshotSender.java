@@ -149,11 +149,11 @@ final class SnapshotSender {
         }
     }
 
-    RdbHeader header(long wallMillis) {
+    RdbHeader header(long wallMillis, long heapBytes) {
         AppliedState state = checkpoint.state();
         return new RdbHeader(
                 wallMillis / 1000,
-                Runtime.getRuntime().totalMemory(),
+                heapBytes,
                 new RdbOrigin(state.identity().id(), state.offset(), state.streamDb()));
     }
 

@@ -49,7 +49,7 @@ final class SnapshotReception implements Runnable {
     private final Outcome outcome;
 
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition arrived = lock.newCondition();
+    private final Condition arrived;
     private final Queue<ByteBuffer> queue = new ArrayDeque<>();
     private long queuedBytes;
     private boolean full;
@@ -66,6 +66,7 @@ final class SnapshotReception implements Runnable {
         this.mark = mark;
         this.options = options;
         this.outcome = outcome;
+        this.arrived = engine.clock().newCondition(lock);
     }
 
     /** Queues a copy of the bytes. Returns false if the link should stop reading until {@link Outcome#hasSpace}. */

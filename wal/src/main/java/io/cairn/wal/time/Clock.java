@@ -2,6 +2,8 @@ package io.cairn.wal.time;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.Lock;
 
 /**
  * The wall time and the monotonic time of a node.
@@ -52,6 +54,11 @@ public interface Clock {
     /** The wall time. */
     default Instant wallInstant() {
         return Instant.EPOCH.plus(wallMicros(), ChronoUnit.MICROS);
+    }
+
+    /** Returns a condition of the lock whose timeouts pass in this clock's time. A simulation replaces it. */
+    default Condition newCondition(Lock lock) {
+        return lock.newCondition();
     }
 
     /** Converts a monotonic time to a timestamp, according to the present setting of the wall clock. */
