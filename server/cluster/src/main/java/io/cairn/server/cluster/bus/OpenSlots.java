@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.bus;
 
+import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
@@ -33,6 +34,14 @@ public record OpenSlots(
     /** The state of a shard with asynchronous replication, which does not replicate its open slots. */
     public static final OpenSlots NONE = new OpenSlots(0, 0, Map.of(), Map.of(), Map.of(), Set.of());
 
+    /** Makes sorted copies, so that an election asks the other nodes in the same order in every process. */
+    public OpenSlots {
+        migrating = Collections.unmodifiableMap(new TreeMap<>(migrating));
+        importing = Collections.unmodifiableMap(new TreeMap<>(importing));
+        claiming = Collections.unmodifiableMap(new TreeMap<>(claiming));
+        targets = Collections.unmodifiableSet(new TreeSet<>(targets));
+    }
+
     /** Returns whether this state supersedes the other one. */
     public boolean isNewerThan(OpenSlots other) {
         return configEpoch != other.configEpoch ? configEpoch > other.configEpoch : version > other.version;
@@ -51,10 +60,10 @@ public record OpenSlots(
     /** Returns the text form, which contains no whitespace. */
     public String encode() {
         StringJoiner text = new StringJoiner(",").add(configEpoch + "," + version);
-        new TreeMap<>(migrating).forEach((slot, id) -> text.add(">" + id + ":" + slot));
-        new TreeMap<>(importing).forEach((slot, id) -> text.add("<" + id + ":" + slot));
-        new TreeMap<>(claiming).forEach((slot, id) -> text.add("?" + id + ":" + slot));
-        new TreeSet<>(targets).forEach(id -> text.add("=" + id));
+        migrating.forEach((slot, id) -> text.add(">" + id + ":" + slot));
+        importing.forEach((slot, id) -> text.add("<" + id + ":" + slot));
+        claiming.forEach((slot, id) -> text.add("?" + id + ":" + slot));
+        targets.forEach(id -> text.add("=" + id));
         return text.toString();
     }
 
@@ -86,10 +95,10 @@ public record OpenSlots(
         return new OpenSlots(
                 number(words[0], Long.MAX_VALUE / 2),
                 number(words[1], Long.MAX_VALUE / 2),
-                Map.copyOf(migrating),
-                Map.copyOf(importing),
-                Map.copyOf(claiming),
-                Set.copyOf(targets));
+                migrating,
+                importing,
+                claiming,
+                targets);
     }
 
     private static long number(String text, long max) {

@@ -11,7 +11,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -306,7 +305,7 @@ final class KnownNodes {
                 ids(migrating),
                 ids(importing),
                 ids(claiming),
-                Set.copyOf(givenTo().keySet()));
+                givenTo().keySet());
     }
 
     /** Continues the key-by-key migrations of the former primary, after this node has taken over its slots. */
