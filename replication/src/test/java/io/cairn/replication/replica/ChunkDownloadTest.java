@@ -32,6 +32,7 @@ import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.snapshot.chunk.ChunkSource;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.MemoryTempDir;
 import io.cairn.testing.dataset.Dump;
 import io.cairn.wal.Region;
 import io.cairn.wal.WalOptions;
@@ -85,7 +86,7 @@ class ChunkDownloadTest {
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
     private final Logger logger = (Logger) LoggerFactory.getLogger(ReplicaLink.class);
 
-    @TempDir
+    @TempDir(factory = MemoryTempDir.class)
     private Path path;
 
     private Path directory;

@@ -23,6 +23,7 @@ import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOutput;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
 import io.cairn.snapshot.rdb.RdbWriter;
+import io.cairn.testing.MemoryTempDir;
 import io.cairn.wal.Region;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -56,7 +57,7 @@ class ReplicaLinkTest {
     private final Queue<Runnable> onSnapshot = new ArrayDeque<>();
     private final StringBuilder sent = new StringBuilder();
 
-    @TempDir
+    @TempDir(factory = MemoryTempDir.class)
     private Path directory;
 
     private Engine engine;

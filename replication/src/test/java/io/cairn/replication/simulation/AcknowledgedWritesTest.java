@@ -4,12 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.ack.CommittedOffset;
+import io.cairn.testing.MemoryTempDir;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,11 +30,11 @@ class AcknowledgedWritesTest {
     private Random random;
     private int nextKey;
 
-    @TempDir
+    @TempDir(factory = MemoryTempDir.class)
     private Path directory;
 
     @AfterEach
-    void stop() throws IOException, InterruptedException {
+    void stop() throws IOException {
         for (SimulatedNode node : nodes) {
             if (node.isUp()) {
                 node.stop();
@@ -41,7 +43,7 @@ class AcknowledgedWritesTest {
     }
 
     @Seeded(runs = 2, longRuns = 200)
-    void noAcknowledgedWriteIsLost(long seed) throws IOException, InterruptedException {
+    void noAcknowledgedWriteIsLost(long seed) throws IOException {
         random = new Random(seed);
         world = new World(random);
         for (int i = 0; i < NODES; i++) {
@@ -71,7 +73,7 @@ class AcknowledgedWritesTest {
         return nodes.get(random.nextInt(NODES));
     }
 
-    private void fault(SimulatedNode node) throws IOException, InterruptedException {
+    private void fault(SimulatedNode node) throws IOException {
         if (!node.isUp()) {
             node.start();
             return;
@@ -103,41 +105,32 @@ class AcknowledgedWritesTest {
     }
 
     /** Writes some keys, and on a candidate the PUBLISH that Sentinel sends. */
-    private void write(SimulatedNode node) throws InterruptedException {
+    private void write(SimulatedNode node) {
         world.run(random.nextInt(100));
         if (!node.isUp() || !node.isConfiguredAsPrimary()) {
             return;
         }
         CommittedOffset committed = node.engine().context().committed();
         List<String> keys = new ArrayList<>();
-        long[] end = {-1};
-        String[] id = {""};
-        node.engine()
-                .context()
-                .exclusively(
-                        () -> { // a fetch changes the role on another thread
-                            if (node.isPrimary()) {
-                                for (int i = random.nextInt(20); i >= 0 && !committed.lacksReplicas(); i--) {
-                                    keys.add("key" + nextKey++);
-                                    node.write("SET", keys.get(keys.size() - 1), "v".repeat(random.nextInt(200)));
-                                }
-                                node.write("PUBLISH", "channel", "m".repeat(random.nextInt(2000)));
-                                end[0] = node.engine().offset();
-                                id[0] = node.engine().identity().id();
-                            }
-                        });
-        world.run(random.nextInt(30));
-        node.engine().context().exclusively(() -> {
-            if (!keys.isEmpty()
-                    && committed.offset() >= end[0]
-                    && node.engine().identity().id().equals(id[0])) {
-                acknowledged.addAll(keys);
-                acknowledged.forEach(key -> assertTrue(node.has(key), key + " on node " + node.port()));
+        if (node.isPrimary()) { // it is not while it fetches the end of the WAL
+            for (int i = random.nextInt(20); i >= 0 && !committed.lacksReplicas(); i--) {
+                keys.add("key" + nextKey++);
+                node.write("SET", keys.get(keys.size() - 1), "v".repeat(random.nextInt(200)));
             }
-        });
+            node.write("PUBLISH", "channel", "m".repeat(random.nextInt(2000)));
+        }
+        long end = node.engine().offset();
+        String id = node.engine().identity().id();
+        world.run(random.nextInt(30));
+        if (!keys.isEmpty()
+                && committed.offset() >= end
+                && node.engine().identity().id().equals(id)) {
+            acknowledged.addAll(keys);
+            acknowledged.forEach(key -> assertTrue(node.has(key), key + " on node " + node.port()));
+        }
     }
 
-    private void heal(SimulatedNode primary) throws IOException, InterruptedException {
+    private void heal(SimulatedNode primary) throws IOException {
         for (SimulatedNode node : nodes) {
             node.stall(false);
             if (!node.isUp()) {
@@ -149,13 +142,8 @@ class AcknowledgedWritesTest {
         await("all nodes count", () -> primary.countingReplicas() == NODES - 1);
     }
 
-    private interface Condition {
-        boolean holds() throws InterruptedException;
-    }
-
-    /** Real threads rewind and fetch, so the simulated time that this takes has no limit. */
-    private void await(String what, Condition condition) throws InterruptedException {
-        for (int i = 0; !condition.holds(); i++) {
+    private void await(String what, BooleanSupplier condition) {
+        for (int i = 0; !condition.getAsBoolean(); i++) {
             assertTrue(i < 5_000, what);
             world.run(50);
         }

@@ -7,9 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.Report;
+import io.cairn.testing.MemoryTempDir;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Trace;
 import io.cairn.testing.history.RegisterHistory;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -32,11 +35,12 @@ import org.slf4j.LoggerFactory;
 class LinearizableReadsTest {
     private static final Logger LOG = LoggerFactory.getLogger(LinearizableReadsTest.class);
     private static final int FAILOVERS = 20;
+    private static final int TRACED_FAILOVERS = 4;
     private static final int CLIENTS = 6;
 
     private final List<SimulatedNode> nodes = new ArrayList<>();
-    private final RegisterHistory history = new RegisterHistory();
     private final Set<SimulatedNode> acknowledging = new HashSet<>();
+    private RegisterHistory history;
     private World world;
     private Random random;
     private boolean isLinearizable;
@@ -44,22 +48,23 @@ class LinearizableReadsTest {
     private int round;
     private SimulatedNode primary;
 
-    @TempDir
+    @TempDir(factory = MemoryTempDir.class)
     private Path directory;
 
     @AfterEach
-    void stop() throws IOException, InterruptedException {
+    void stop() throws IOException {
         world.heal();
         for (SimulatedNode node : nodes) {
             if (node.isUp()) {
                 node.stop();
             }
         }
+        nodes.clear();
     }
 
     @Seeded(runs = 1, longRuns = 50)
-    void historiesAreLinearizable(long seed) throws IOException, InterruptedException {
-        start(seed, true);
+    void historiesAreLinearizable(long seed) throws IOException {
+        start(seed, true, Trace.NONE);
         for (int failovers = 0; failovers < FAILOVERS; ) {
             SimulatedNode before = primary;
             failOver();
@@ -71,8 +76,8 @@ class LinearizableReadsTest {
     }
 
     @Seeded(runs = 1, longRuns = 50)
-    void findsStaleReadsWithTheDirectiveOff(long seed) throws IOException, InterruptedException {
-        start(seed, false);
+    void findsStaleReadsWithTheDirectiveOff(long seed) throws IOException {
+        start(seed, false, Trace.NONE);
         while (round < FAILOVERS && history.violations().isEmpty()) {
             failOver();
         }
@@ -80,14 +85,30 @@ class LinearizableReadsTest {
         assertFalse(history.violations().isEmpty());
     }
 
-    private void start(long seed, boolean withDirective) throws IOException, InterruptedException {
+    @Seeded(runs = 1, longRuns = 50)
+    void aSeedDeterminesTheRun(long seed) throws Exception {
+        Trace.requireRepeatable(trace -> {
+                    start(seed, true, trace);
+                    while (round < TRACED_FAILOVERS) {
+                        failOver();
+                    }
+                    world.trace(history::toString);
+                    stop();
+                })
+                .requireEvents("full resync", "partial resync", "cut");
+    }
+
+    private void start(long seed, boolean withDirective, Trace trace) throws IOException {
         random = new Random(seed);
-        world = new World(random);
+        world = new World(random, trace);
+        history = new RegisterHistory();
+        round = 0;
+        Path run = Files.createTempDirectory(directory, "run-");
         isLinearizable = withDirective;
         int size = 3 + random.nextInt(3);
         acks = size > 3 && random.nextInt(3) == 0 ? 2 : 1;
         for (int i = 0; i < size; i++) {
-            nodes.add(new SimulatedNode(world, 9000 + i, directory.resolve("node-" + i), false, acks));
+            nodes.add(new SimulatedNode(world, 9000 + i, run.resolve("node-" + i), false, acks));
             configure(nodes.get(i));
         }
         for (int i = 0; i < CLIENTS; i++) {
@@ -102,7 +123,7 @@ class LinearizableReadsTest {
         node.engine().context().committed().probes().enable(isLinearizable);
     }
 
-    private void failOver() throws IOException, InterruptedException {
+    private void failOver() throws IOException {
         round++;
         List<SimulatedNode> replicas = new ArrayList<>(nodes);
         replicas.remove(primary);
@@ -137,7 +158,7 @@ class LinearizableReadsTest {
         settleUnder(random.nextInt(6) == 0 ? primary : successor);
     }
 
-    private void fail(List<SimulatedNode> replicas) throws IOException, InterruptedException {
+    private void fail(List<SimulatedNode> replicas) throws IOException {
         int fault = random.nextInt(10);
         switch (fault) {
             case 0 -> primary.crash();
@@ -160,7 +181,7 @@ class LinearizableReadsTest {
      * Promotes as Sentinel does, or as a cluster does. A cluster fences the other replicas first, so the successor
      * commits while some of them are still connected to the old primary.
      */
-    private void promote(SimulatedNode successor, List<SimulatedNode> others) throws InterruptedException {
+    private void promote(SimulatedNode successor, List<SimulatedNode> others) {
         boolean isCluster = random.nextBoolean();
         if (isCluster) {
             Epoch epoch = nodes.stream()
@@ -183,7 +204,7 @@ class LinearizableReadsTest {
     }
 
     /** Points all nodes at one, and waits until they are its members and it acknowledges a client's write. */
-    private void settleUnder(SimulatedNode next) throws InterruptedException {
+    private void settleUnder(SimulatedNode next) {
         primary = next;
         for (SimulatedNode node : nodes) {
             node.replication().voter().leaving(false);
@@ -199,8 +220,7 @@ class LinearizableReadsTest {
         await("a write is acknowledged", () -> acknowledging.contains(next));
     }
 
-    /** Real threads rewind and fetch, so the simulated time that this takes has no limit. */
-    private void await(String what, BooleanSupplier condition) throws InterruptedException {
+    private void await(String what, BooleanSupplier condition) {
         for (int i = 0; !condition.getAsBoolean(); i++) {
             assertTrue(i < 5_000, what);
             world.run(50);

@@ -1,6 +1,7 @@
 package io.cairn.replication.simulation;
 
 import io.cairn.replication.peer.PeerChannel;
+import io.cairn.testing.Trace;
 import io.cairn.wal.Region;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -45,6 +46,7 @@ final class Pipe {
 
         @Override
         public void send(ByteBuffer bytes) {
+            world.trace(() -> "send " + node.port() + " to " + other.node.port() + " " + Trace.summary(bytes));
             byte[] copy = new byte[bytes.remaining()];
             bytes.get(copy);
             arrivesMillis =
@@ -180,6 +182,7 @@ final class Pipe {
 
     void cut() {
         if (open) {
+            world.trace(() -> "cut " + client.node.port() + " from " + server.node.port());
             open = false;
             client.closeThisEnd();
             server.closeThisEnd();

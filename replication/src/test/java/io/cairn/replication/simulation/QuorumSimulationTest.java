@@ -13,6 +13,7 @@ import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.Report;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Trace;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -55,22 +56,30 @@ class QuorumSimulationTest {
     }
 
     @Seeded(runs = 30, longRuns = 5000)
-    void everyLaterPrimaryHasWhatWasCommitted(long seed) throws InterruptedException {
-        simulate(seed, true);
+    void everyLaterPrimaryHasWhatWasCommitted(long seed) {
+        simulate(seed, true, Trace.NONE);
+    }
+
+    @Seeded(runs = 4, longRuns = 500)
+    void aSeedDeterminesTheRun(long seed) throws Exception {
+        Trace.requireRepeatable(trace -> simulate(seed, true, trace));
     }
 
     @Test
     void findsALostWriteWithoutTheElectionRule() {
         assertThrows(ModelGroup.LostWrite.class, () -> {
             for (long seed = 0; seed < 20; seed++) {
-                simulate(seed, false);
+                simulate(seed, false, Trace.NONE);
             }
         });
     }
 
-    private void simulate(long seed, boolean withElections) throws InterruptedException {
+    private void simulate(long seed, boolean withElections, Trace trace) {
         random = new Random(seed);
-        world = new World(random);
+        world = new World(random, trace);
+        backups.clear();
+        nextPort = 0;
+        nextEntry = 0;
         group = new ModelGroup(random.nextBoolean(), 1 + random.nextInt(2));
         holdsElections = withElections;
         ModelNode first = add(null);
@@ -109,7 +118,7 @@ class QuorumSimulationTest {
     }
 
     /** Lets time pass while clients write to every node that accepts writes. */
-    private void run(int millis) throws InterruptedException {
+    private void run(int millis) {
         for (int left = millis; left > 0; left -= 40) {
             for (ModelNode node : group.nodes) {
                 // A candidate logs PUBLISH, which Sentinel sends all the time.
@@ -119,11 +128,12 @@ class QuorumSimulationTest {
                 }
             }
             world.run(Math.min(left, 40));
+            world.trace(() -> "committed=" + group.committed.size() + group);
             group.check();
         }
     }
 
-    private void fault(ModelNode node) throws InterruptedException {
+    private void fault(ModelNode node) {
         if (!node.isUp) {
             boolean isOutdated = node.voter.report().isMember() && random.nextInt(4) == 0;
             node.start(isOutdated ? 0 : group.acks);
@@ -162,7 +172,7 @@ class QuorumSimulationTest {
     }
 
     /** Points a member at a primary with other data, as an outdated configuration file or a mistake does. */
-    private void pointAtForeignPrimary(ModelNode node) throws InterruptedException {
+    private void pointAtForeignPrimary(ModelNode node) {
         ModelNode source = node.source;
         if (source == null || !node.voter.report().isMember()) {
             return;
@@ -178,7 +188,7 @@ class QuorumSimulationTest {
     }
 
     /** Starts another replica from a block-level copy of a running node. */
-    private void startClone(ModelNode primary, ModelNode original) throws InterruptedException {
+    private void startClone(ModelNode primary, ModelNode original) {
         if (group.isCluster || group.nodes.size() == MAX_NODES || !group.mayDamage()) {
             return;
         }
@@ -192,7 +202,7 @@ class QuorumSimulationTest {
     }
 
     /** Empties the primary while a replica is down, and overrides the election. The others have every write. */
-    private void override(ModelNode primary, ModelNode absent) throws InterruptedException {
+    private void override(ModelNode primary, ModelNode absent) {
         if (group.isCluster || absent == primary || group.nodes.size() < 3 || !group.mayDamage()) {
             return;
         }
@@ -213,7 +223,7 @@ class QuorumSimulationTest {
     }
 
     /** The primary returns with an empty directory at another address, and the replicas are pointed at that. */
-    private void replacePrimaryElsewhere(ModelNode primary) throws InterruptedException {
+    private void replacePrimaryElsewhere(ModelNode primary) {
         if (group.isCluster || !group.mayDamage()) {
             return;
         }
@@ -250,7 +260,7 @@ class QuorumSimulationTest {
     }
 
     /** Fences the reachable nodes as the cluster does. The candidate may then be promoted late, or never. */
-    private void elect(ModelNode node) throws InterruptedException {
+    private void elect(ModelNode node) {
         if (node.source == null || !group.isCluster) {
             return;
         }
@@ -291,7 +301,7 @@ class QuorumSimulationTest {
     }
 
     /** Starts a change that the faults which follow can interrupt. */
-    private void reconfigure(ModelNode primary, ModelNode node) throws InterruptedException {
+    private void reconfigure(ModelNode primary, ModelNode node) {
         int size = group.nodes.size();
         switch (random.nextInt(9)) {
             case 0 -> {
@@ -332,14 +342,14 @@ class QuorumSimulationTest {
      * Outside a cluster, a newcomer can take the place of a member that is merely cut off. That is safe only if the
      * group is too small for both sides to proceed.
      */
-    private void awaitNewcomer() throws InterruptedException {
+    private void awaitNewcomer() {
         if (!group.isCluster && group.nodes.size() > group.acks + 2) {
             group.nodes.stream().filter(node -> !node.isUp).forEach(ModelNode::start);
             run(4000);
         }
     }
 
-    private void remove(ModelNode node) throws InterruptedException {
+    private void remove(ModelNode node) {
         if (!group.isCluster) {
             node.eligibility = Eligibility.PRIORITY_0;
             run(4000);
@@ -353,7 +363,7 @@ class QuorumSimulationTest {
         return group.nodes.get((group.nodes.indexOf(node) + 1) % group.nodes.size());
     }
 
-    private void changeAcks(int size) throws InterruptedException {
+    private void changeAcks(int size) {
         int acks = 3 - group.acks;
         if (size <= acks || !group.mayDamage()) {
             return;

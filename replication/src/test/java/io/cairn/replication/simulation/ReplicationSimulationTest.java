@@ -5,9 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.MemoryTempDir;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Trace;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,33 +28,73 @@ class ReplicationSimulationTest {
     private static final int NODES = 4;
     private static final int FIRST_PORT = 9000;
     private static final int STEPS = 60;
+    private static final int TRACED_STEPS = 20;
 
     private final List<SimulatedNode> nodes = new ArrayList<>();
 
-    @TempDir
+    @TempDir(factory = MemoryTempDir.class)
     private Path directory;
 
     @AfterEach
-    void stop() throws IOException, InterruptedException {
+    void stop() throws IOException {
         for (SimulatedNode node : nodes) {
             if (node.isUp()) {
                 node.stop();
             }
         }
+        nodes.clear();
     }
 
     @Seeded(runs = 6, longRuns = 500)
-    void nodesOfOneHistoryHoldTheSameBytes(long seed) throws IOException, InterruptedException {
-        Random random = new Random(seed);
-        World world = new World(random);
-        for (int i = 0; i < NODES; i++) {
-            nodes.add(new SimulatedNode(world, FIRST_PORT + i, directory.resolve("node-" + i), i % 2 == 1));
-        }
+    void nodesOfOneHistoryHoldTheSameBytes(long seed) throws IOException {
+        simulate(start(seed, Trace.NONE), STEPS);
+    }
+
+    @Seeded(runs = 2, longRuns = 100)
+    void aSeedDeterminesTheRun(long seed) throws Exception {
+        Trace.requireRepeatable(trace -> {
+                    World world = start(seed, trace);
+                    injectEachKindOfFault(world);
+                    simulate(world, TRACED_STEPS);
+                    stop();
+                })
+                .requireEvents("full resync", "partial resync", "crash", "power loss", "cut");
+    }
+
+    /** The random steps of a seed may lack any of these. */
+    private void injectEachKindOfFault(World world) throws IOException {
         SimulatedNode primary = nodes.get(0);
-        for (int i = 1; i < NODES; i++) {
-            nodes.get(i).follow(FIRST_PORT + random.nextInt(i));
+        SimulatedNode replica = nodes.get(2);
+        write(world.random(), primary);
+        world.run(world.random().nextInt(100));
+        world.cutAllOf(primary);
+        awaitCaughtUp(world, primary);
+        write(world.random(), primary);
+        world.run(world.random().nextInt(100));
+        replica.crash();
+        replica.start();
+        awaitCaughtUp(world, primary);
+        write(world.random(), primary);
+        primary.losePower();
+        primary.start();
+    }
+
+    private World start(long seed, Trace trace) throws IOException {
+        World world = new World(new Random(seed), trace);
+        Path run = Files.createTempDirectory(directory, "run-");
+        for (int i = 0; i < NODES; i++) {
+            nodes.add(new SimulatedNode(world, FIRST_PORT + i, run.resolve("node-" + i), i % 2 == 1));
         }
-        for (int step = 0; step < STEPS; step++) {
+        for (int i = 1; i < NODES; i++) {
+            nodes.get(i).follow(FIRST_PORT + world.random().nextInt(i));
+        }
+        return world;
+    }
+
+    private void simulate(World world, int steps) throws IOException {
+        Random random = world.random();
+        SimulatedNode primary = nodes.get(0);
+        for (int step = 0; step < steps; step++) {
             primary = step(world, random, primary);
             world.run(random.nextInt(400));
             requireSameBytes();
@@ -65,8 +108,7 @@ class ReplicationSimulationTest {
         }
     }
 
-    private SimulatedNode step(World world, Random random, SimulatedNode primary)
-            throws IOException, InterruptedException {
+    private SimulatedNode step(World world, Random random, SimulatedNode primary) throws IOException {
         switch (random.nextInt(14)) {
             case 0, 1 -> world.cutOne();
             case 2 -> restart(world, random.nextInt(NODES), random);
@@ -94,8 +136,7 @@ class ReplicationSimulationTest {
     }
 
     /** A replica has logged what it has not applied when its link is cut, it dies, is promoted or gets another primary. */
-    private SimulatedNode withLag(World world, Random random, SimulatedNode primary)
-            throws IOException, InterruptedException {
+    private SimulatedNode withLag(World world, Random random, SimulatedNode primary) throws IOException {
         SimulatedNode node = nodes.get(random.nextInt(NODES));
         if (node == primary || !node.isUp() || !primary.isUp()) {
             return primary;
@@ -129,7 +170,7 @@ class ReplicationSimulationTest {
 
     private void requireOrder() {
         for (SimulatedNode node : nodes) {
-            if (node.isObservable()) {
+            if (node.isUp()) {
                 long applied = node.engine().applied();
                 long logged = node.engine().offset();
                 assertTrue(applied <= logged, "node " + node.port() + " has applied " + applied + " of " + logged);
@@ -155,7 +196,7 @@ class ReplicationSimulationTest {
         }
     }
 
-    private void restart(World world, int index, Random random) throws IOException, InterruptedException {
+    private void restart(World world, int index, Random random) throws IOException {
         SimulatedNode node = nodes.get(index);
         if (node.isInMemory()) {
             return; // what it holds would be gone: a server saves a dump file for that
@@ -174,7 +215,7 @@ class ReplicationSimulationTest {
     }
 
     /** Any of those that are kept on disk, the primary too. */
-    private void losePower(World world, Random random) throws IOException, InterruptedException {
+    private void losePower(World world, Random random) throws IOException {
         SimulatedNode node = nodes.get(random.nextInt(NODES));
         if (!node.isInMemory() && node.isUp()) {
             node.losePower();
@@ -184,7 +225,7 @@ class ReplicationSimulationTest {
     }
 
     /** A node goes on with the data of another, which goes on too: as a primary for a while, or as a replica at once. */
-    private void copy(World world, Random random, SimulatedNode primary) throws IOException, InterruptedException {
+    private void copy(World world, Random random, SimulatedNode primary) throws IOException {
         SimulatedNode node = nodes.get(random.nextInt(NODES));
         SimulatedNode other = nodes.get(random.nextInt(NODES));
         if (node == primary || node == other || node.isInMemory() || other.isInMemory()) {
@@ -218,7 +259,7 @@ class ReplicationSimulationTest {
         return next;
     }
 
-    private void heal(World world, SimulatedNode primary) throws IOException, InterruptedException {
+    private void heal(World world, SimulatedNode primary) throws IOException {
         for (SimulatedNode node : nodes) {
             node.stall(false);
             if (!node.isUp()) {
@@ -234,9 +275,12 @@ class ReplicationSimulationTest {
             }
         }
         world.run(60_000);
-        // A primary goes on saying that it lives, so there are moments at which somebody is a word behind.
-        SimulatedNode followed = primary;
-        for (int i = 0; i < 1_000 && !nodes.stream().allMatch(node -> node.isCaughtUpWith(followed)); i++) {
+        awaitCaughtUp(world, primary);
+    }
+
+    /** A primary sends PING periodically, so there are moments at which a replica is one command behind. */
+    private void awaitCaughtUp(World world, SimulatedNode primary) {
+        for (int i = 0; i < 1_000 && !nodes.stream().allMatch(node -> node.isCaughtUpWith(primary)); i++) {
             world.run(10);
         }
     }
@@ -244,7 +288,7 @@ class ReplicationSimulationTest {
     private void requireSameBytes() throws IOException {
         for (SimulatedNode one : nodes) {
             for (SimulatedNode other : nodes) {
-                if (one.port() < other.port() && one.isObservable() && other.isObservable()) {
+                if (one.port() < other.port() && one.isUp() && other.isUp()) {
                     long from = Math.max(one.wal().start(), other.wal().start());
                     long to = Math.min(
                             commonEnd(one, other),

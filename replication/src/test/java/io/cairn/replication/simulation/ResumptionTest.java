@@ -3,6 +3,7 @@ package io.cairn.replication.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.MemoryTempDir;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,14 +22,14 @@ class ResumptionTest {
     private static final int PRIMARY = 9000;
     private static final int REPLICA = 9001;
 
-    @TempDir
+    @TempDir(factory = MemoryTempDir.class)
     private Path directory;
 
     private World world;
     private SimulatedNode primary;
     private SimulatedNode replica;
 
-    private void begin(long seed) throws IOException, InterruptedException {
+    private void begin(long seed) throws IOException {
         world = new World(new Random(seed));
         primary = new SimulatedNode(world, PRIMARY, directory.resolve("primary"), false);
         replica = new SimulatedNode(world, REPLICA, directory.resolve("replica"), false);
@@ -38,7 +39,7 @@ class ResumptionTest {
     }
 
     @AfterEach
-    void stop() throws IOException, InterruptedException {
+    void stop() throws IOException {
         for (SimulatedNode node : List.of(replica, primary)) {
             if (node.isUp()) {
                 node.stop();
@@ -56,11 +57,11 @@ class ResumptionTest {
         }
     }
 
-    private void awaitInSync() throws IOException, InterruptedException {
+    private void awaitInSync() throws IOException {
         awaitInSync(primary, replica);
     }
 
-    private void awaitInSync(SimulatedNode followed, SimulatedNode follower) throws IOException, InterruptedException {
+    private void awaitInSync(SimulatedNode followed, SimulatedNode follower) throws IOException {
         for (int i = 0; i < 10_000 && !follower.isCaughtUpWith(followed); i++) {
             world.run(10);
         }
@@ -68,7 +69,7 @@ class ResumptionTest {
         assertEquals(List.of(), followed.differences(follower));
     }
 
-    private void restartPrimary(int times) throws IOException, InterruptedException {
+    private void restartPrimary(int times) throws IOException {
         for (int i = 0; i < times; i++) {
             if (world.random().nextBoolean()) {
                 primary.crash();
@@ -80,14 +81,14 @@ class ResumptionTest {
         }
     }
 
-    private void requirePartial() throws IOException, InterruptedException {
+    private void requirePartial() throws IOException {
         long before = primary.fullSynchronizations();
         awaitInSync();
         assertEquals(before, primary.fullSynchronizations(), "times that everything was sent");
     }
 
     @Seeded(runs = 2, longRuns = 100)
-    void afterPrimaryRestartsWhileDisconnected(long seed) throws IOException, InterruptedException {
+    void afterPrimaryRestartsWhileDisconnected(long seed) throws IOException {
         begin(seed);
         replica.stop();
         restartPrimary(4);
@@ -96,7 +97,7 @@ class ResumptionTest {
     }
 
     @Seeded(runs = 2, longRuns = 100)
-    void afterPowerCutsOfItsMachine(long seed) throws IOException, InterruptedException {
+    void afterPowerCutsOfItsMachine(long seed) throws IOException {
         begin(seed);
         for (int i = 0; i < 3; i++) {
             write();
@@ -110,7 +111,7 @@ class ResumptionTest {
 
     /** By mistake, or by a Sentinel that thinks again. */
     @Seeded(runs = 2, longRuns = 100)
-    void afterHavingBeenAPrimaryThatWroteNothing(long seed) throws IOException, InterruptedException {
+    void afterHavingBeenAPrimaryThatWroteNothing(long seed) throws IOException {
         begin(seed);
         for (int i = 0; i < 3; i++) {
             replica.promote();
@@ -127,7 +128,7 @@ class ResumptionTest {
 
     /** The node that took its place lacks what the old primary wrote last: that is given up, and nothing is sent anew. */
     @Seeded(runs = 4, longRuns = 100)
-    void afterWritesThatItsSuccessorNeverReceived(long seed) throws IOException, InterruptedException {
+    void afterWritesThatItsSuccessorNeverReceived(long seed) throws IOException {
         begin(seed);
         SimulatedNode old = primary;
         SimulatedNode successor = replica;
@@ -159,7 +160,7 @@ class ResumptionTest {
 
     /** Each of two replicas was there in other lives of their primary; one takes its place, the other follows it. */
     @Seeded(runs = 2, longRuns = 100)
-    void fromAReplicaThatMissedSomeRestartsOfThePrimary(long seed) throws IOException, InterruptedException {
+    void fromAReplicaThatMissedSomeRestartsOfThePrimary(long seed) throws IOException {
         begin(seed);
         SimulatedNode other = new SimulatedNode(world, REPLICA + 1, directory.resolve("other"), false);
         try {
@@ -187,7 +188,7 @@ class ResumptionTest {
 
     /** A replica may be made of a copy of its primary's directory. */
     @Seeded(runs = 2, longRuns = 100)
-    void fromACopyOfThePrimarysDirectory(long seed) throws IOException, InterruptedException {
+    void fromACopyOfThePrimarysDirectory(long seed) throws IOException {
         begin(seed);
         replica.stop();
         replica.becomeCopyOf(primary);
@@ -199,7 +200,7 @@ class ResumptionTest {
 
     /** The copy has written what the primary has not, as many bytes as that one or more: it gives that up. */
     @Seeded(runs = 2, longRuns = 100)
-    void afterACopyAndThePrimaryHaveDiverged(long seed) throws IOException, InterruptedException {
+    void afterACopyAndThePrimaryHaveDiverged(long seed) throws IOException {
         begin(seed);
         world.run(200); // the primary keeps earlier rows at its next tick, to which the copy can go back
         replica.stop();

@@ -12,6 +12,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.RequestDecoder;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.replication.MovedDirectory;
 import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.Replication;
@@ -28,21 +29,27 @@ import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.replica.Connector;
 import io.cairn.replication.replica.LinkContext;
-import io.cairn.replication.replica.LinkState;
-import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.snapshot.digest.DumpDiff;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.wal.Threads;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalReader;
+import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Random;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.Lock;
 
 /**
  * A node of a simulation: an engine on disk, its replication, and the few commands of a primary's handshake.
@@ -56,6 +63,8 @@ final class SimulatedNode {
     /** So little that earlier rows are kept again and again. */
     private static final long REPLAY_BYTES_MAX = 5_000;
 
+    private static final int TICKS_PER_SYNC = 20;
+
     private final World world;
     private final TestClock clock;
     private final Random clockSteps; // separate, so that a seed causes the same other events with and without steps
@@ -64,6 +73,7 @@ final class SimulatedNode {
     private final boolean memory;
     private final int acks;
     private final SimpleCommands commands = new SimpleCommands();
+    private final Queue<Runnable> unstartedTasks = new ArrayDeque<>();
     private Engine engine;
     private Replication replication;
     private CommittableBatch batch;
@@ -100,12 +110,15 @@ final class SimulatedNode {
                 chosen.memory(),
                 true,
                 4,
-                chosen.wal().withSegmentBytes(4096).withBootId(() -> "boot-" + boots),
+                chosen.wal()
+                        .withSegmentBytes(4096)
+                        .withBootId(() -> "boot-" + boots)
+                        .withoutSyncThread(),
                 chosen.rocks(),
                 REPLAY_BYTES_MAX,
                 0,
-                clock,
-                chosen.newId(),
+                new SimulatedClock(),
+                this::newId,
                 Limits.DEFAULT);
         engine = Engine.open(options, commands, SnapshotSource.NONE);
 
@@ -128,7 +141,8 @@ final class SimulatedNode {
                 0,
                 3_000,
                 false);
-        ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> settings, world::snapshot);
+        ReplicaFeeds feeds = new ReplicaFeeds(
+                engine, () -> settings, this::startTask, task -> Threads.startDaemon("encoder", task), () -> 0);
         replication = new Replication(
                 engine,
                 feeds,
@@ -137,7 +151,7 @@ final class SimulatedNode {
                         commands,
                         new CommittableBatch(engine.context(), true),
                         new Network(),
-                        world::snapshot,
+                        this::startTask,
                         () -> settings,
                         world.random()::nextLong),
                 () -> QuorumSettings.DEFAULTS,
@@ -145,6 +159,7 @@ final class SimulatedNode {
         replication.leader().require(acks);
         replication.open();
         up = true;
+        trace("start");
         world.listen(port, this);
         if (followedPort != 0) {
             follow(followedPort);
@@ -156,11 +171,32 @@ final class SimulatedNode {
         apply(engine);
     }
 
+    private String newId() {
+        byte[] bytes = new byte[20];
+        world.random().nextBytes(bytes);
+        return HexFormat.of().formatHex(bytes);
+    }
+
+    /** A task takes no simulated time, so it starts late instead, and faults can strike while the node waits for it. */
+    private void startTask(Runnable task) {
+        unstartedTasks.add(task);
+        world.after(world.random().nextInt(world.random().nextInt(4) == 0 ? 200 : 5), () -> {
+            if (unstartedTasks.remove(task)) {
+                world.snapshots().start(task);
+            }
+        });
+    }
+
+    private void trace(String event) {
+        world.trace(() -> event + " " + port + " id=" + engine.identity().id() + " offset=" + engine.offset()
+                + " applied=" + engine.applied() + " durable=" + wal().durable());
+    }
+
     /** The applier: an actor of its own, which is mostly near the log's end, and sometimes far behind. */
     private void apply(Engine of) {
         if (up && of == engine && applyBytesPerSecond > 0) {
             long before = of.applied();
-            of.applier().runOnce(applyBytesPerSecond / 20);
+            of.applier().runOnce(applyBytesPerSecond / 100);
             world.after(Math.max(5, (of.applied() - before) * 1000 / applyBytesPerSecond), () -> apply(of));
         } else if (up && of == engine) {
             if (!stalled && !world.isPaused(this)) {
@@ -195,40 +231,51 @@ final class SimulatedNode {
             clock.stepWallSometimes(clockSteps, 20);
             if (!world.isPaused(this)) {
                 ticked.tick();
-                keepEarlierRows();
+                maintainStorage();
             }
             world.after(100, () -> tick(ticked));
         }
     }
 
-    private void keepEarlierRows() {
+    /** Does the work of the engine's background threads. */
+    private void maintainStorage() {
         try {
+            if (wal().isBehind() || world.random().nextInt(TICKS_PER_SYNC) == 0) {
+                wal().sync();
+            }
             EarlierRows.keep(engine);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    void stop() throws IOException, InterruptedException {
+    void stop() throws IOException {
+        trace("stop");
         up = false;
         world.unlisten(port);
         replication.close();
         world.cutAllOf(this);
         world.run(0);
+        while (!unstartedTasks.isEmpty()) { // a server also waits for its tasks before it closes the engine
+            world.snapshots().start(unstartedTasks.remove());
+            world.run(0);
+        }
         engine.close();
     }
 
     /** Dies: what a killed process leaves is what the next life begins with. */
-    void crash() throws IOException, InterruptedException {
+    void crash() throws IOException {
+        trace("crash");
         Path left = home.resolveSibling(home.getFileName() + "-life-" + ++lives);
-        LiveDirectory.copy(directory, left);
+        copyFiles(left);
         MovedDirectory.markAsOriginal(left);
         stop();
         directory = left;
     }
 
     /** Its machine loses power and starts again: what was not synced is gone, or some of it. */
-    void losePower() throws IOException, InterruptedException {
+    void losePower() throws IOException {
+        trace("power loss");
         long durable = wal().durable();
         crash();
         boots++;
@@ -238,8 +285,23 @@ final class SimulatedNode {
     /** While it is down, its data directory is replaced by a copy of another node's, as a kill of that one would leave it. */
     void becomeCopyOf(SimulatedNode other) throws IOException {
         Path copy = home.resolveSibling(home.getFileName() + "-life-" + ++lives);
-        LiveDirectory.copy(other.directory, copy);
+        other.copyFiles(copy);
         directory = copy;
+    }
+
+    /** The journal is written in real time, so the copy has either all of it or none. */
+    private void copyFiles(Path to) throws IOException {
+        if (up && engine.keyspace().store() instanceof DiskStore disk) {
+            disk.awaitJournal();
+        }
+        LiveDirectory.copy(directory, to);
+        if (world.random().nextBoolean()) {
+            for (Path file : LiveDirectory.files(to)) {
+                if (file.getFileName().toString().startsWith("buffer-")) {
+                    Files.delete(file);
+                }
+            }
+        }
     }
 
     /** Has it begin as a primary, whatever it followed. */
@@ -263,12 +325,6 @@ final class SimulatedNode {
 
     boolean isUp() {
         return up;
-    }
-
-    /** Whether the node is up, and no real thread is truncating or replacing its WAL outside the simulation's control. */
-    boolean isObservable() {
-        ReplicaLink link = up ? replication.link() : null;
-        return up && (link == null || link.state() != LinkState.GO_BACK && link.state() != LinkState.INSTALL);
     }
 
     int port() {
@@ -359,6 +415,29 @@ final class SimulatedNode {
 
     Wal wal() {
         return Wal.require(engine.wal());
+    }
+
+    /** The time of this node, in which its snapshot threads also wait. */
+    private final class SimulatedClock implements Clock {
+        @Override
+        public long wallMillis() {
+            return clock.wallMillis();
+        }
+
+        @Override
+        public long wallMicros() {
+            return clock.wallMicros();
+        }
+
+        @Override
+        public long monotonicNanos() {
+            return clock.monotonicNanos();
+        }
+
+        @Override
+        public Condition newCondition(Lock lock) {
+            return world.snapshots().newCondition(lock);
+        }
     }
 
     /** Connects to other nodes. */
@@ -492,9 +571,11 @@ final class SimulatedNode {
                 reply("-NOMASTERLINK Can't SYNC while not connected with my master\r\n");
                 return;
             }
+            long before = fullSynchronizations();
             feed = replication
                     .feeds()
                     .accept(end, hello, new String(args[1], US_ASCII), Long.parseLong(new String(args[2], US_ASCII)));
+            trace(fullSynchronizations() > before ? "full resync from" : "partial resync from");
         }
 
         private void reply(String line) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
+import io.cairn.testing.MemoryTempDir;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,10 +18,14 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Runs real engines, links and feeds in simulated time, with a replica that applies an eighth of what a client offers.
  * The limit of five seconds is therefore 5,000 bytes.
+ *
+ * <p>The applied offset advances by one command at a time, and the error of an estimate grows with the size of these
+ * steps. The commands are therefore so short that each takes at most 52 ms, about the interval at which a real applier
+ * commits.
  */
 class SlowReplicaTest {
     private static final int SLOW_BYTES_PER_SECOND = 1_000;
-    private static final int WRITE_MILLIS = 10;
+    private static final int WRITE_MILLIS = 5;
 
     private final List<SimulatedNode> nodes = new ArrayList<>();
     private World world;
@@ -29,11 +34,11 @@ class SlowReplicaTest {
     private long maxLagBytes;
     private int maxWaitMillis;
 
-    @TempDir
+    @TempDir(factory = MemoryTempDir.class)
     private Path directory;
 
     @AfterEach
-    void stop() throws IOException, InterruptedException {
+    void stop() throws IOException {
         for (SimulatedNode node : nodes) {
             if (node.isUp()) {
                 node.stop();
@@ -41,7 +46,7 @@ class SlowReplicaTest {
         }
     }
 
-    private void start(long seed) throws IOException, InterruptedException {
+    private void start(long seed) throws IOException {
         world = new World(new Random(seed));
         primary = add();
         slow = addReplica(SLOW_BYTES_PER_SECOND);
@@ -52,7 +57,7 @@ class SlowReplicaTest {
         return nodes.get(nodes.size() - 1);
     }
 
-    private SimulatedNode addReplica(int bytesPerSecond) throws IOException, InterruptedException {
+    private SimulatedNode addReplica(int bytesPerSecond) throws IOException {
         SimulatedNode replica = add();
         replica.applyAt(bytesPerSecond);
         replica.follow(primary.port());
@@ -65,7 +70,7 @@ class SlowReplicaTest {
     }
 
     /** Writes whenever the primary admits it, and returns the bytes written per second. */
-    private long write(int seconds) throws InterruptedException {
+    private long write(int seconds) {
         long before = primary.engine().offset();
         maxLagBytes = 0;
         maxWaitMillis = 0;
@@ -75,7 +80,7 @@ class SlowReplicaTest {
                     ? 0
                     : waited + WRITE_MILLIS;
             if (waited == 0) {
-                primary.write("SET", "key", "v".repeat(40));
+                primary.write("SET", "key", "v");
             }
             world.run(WRITE_MILLIS);
             maxLagBytes = Math.max(maxLagBytes, slow.lagBytes());
@@ -85,27 +90,20 @@ class SlowReplicaTest {
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    void writersSettleAtTheApplyRateBelowTheLimit(long seed) throws IOException, InterruptedException {
+    void writersSettleAtTheApplyRateBelowTheLimit(long seed) throws IOException {
         start(seed);
         write(5);
         assertTrue(maxLagBytes <= 5_000, () -> maxLagBytes + " bytes after the first burst");
         assertEquals(SLOW_BYTES_PER_SECOND, (double) write(10), 100.0);
         assertTrue(maxLagBytes <= 5_000, () -> maxLagBytes + " bytes");
-        assertTrue(maxWaitMillis <= 400, () -> "a writer waited for " + maxWaitMillis + " ms");
+        assertTrue(maxWaitMillis <= 200, () -> "a writer waited for " + maxWaitMillis + " ms");
 
-        // The rate is measured over a few commands, so a single estimate can be off by a third. Their sum is accurate.
-        double expectedMillis = 0;
-        double replicaMillis = 0;
-        double primaryMillis = 0;
-        for (int second = 0; second < 40; second++) {
-            write(1);
-            expectedMillis += slow.lagBytes() * 1000.0 / SLOW_BYTES_PER_SECOND;
-            replicaMillis += (double) slow.replication().promotionMillis();
-            primaryMillis += (double)
-                    primary.replication().feeds().all().get(0).applyLag().millis();
-        }
-        assertEquals(expectedMillis, replicaMillis, expectedMillis / 8);
-        assertEquals(expectedMillis, primaryMillis, expectedMillis / 8);
+        double expectedMillis = slow.lagBytes() * 1000.0 / SLOW_BYTES_PER_SECOND;
+        assertEquals(expectedMillis, (double) slow.replication().promotionMillis(), expectedMillis / 4);
+        assertEquals(
+                expectedMillis,
+                (double) primary.replication().feeds().all().get(0).applyLag().millis(),
+                expectedMillis / 4);
 
         slow.stop();
         world.run(200);
@@ -113,7 +111,7 @@ class SlowReplicaTest {
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    void onlyTheBestReplicaLimitsWrites(long seed) throws IOException, InterruptedException {
+    void onlyTheBestReplicaLimitsWrites(long seed) throws IOException {
         start(seed);
         SimulatedNode fast = addReplica(100 * SLOW_BYTES_PER_SECOND);
         write(2);

@@ -1,5 +1,6 @@
 package io.cairn.replication.simulation;
 
+import io.cairn.testing.Trace;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -9,13 +10,13 @@ import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /**
  * The scheduler and the network of a simulation.
  *
- * <p><i>Confined to the test's thread</i>, but for {@link #post}.
+ * <p><i>Confined to the test's thread</i>, and to the threads that it is waiting for.
  */
 final class World {
     private record Timed(long atMillis, long order, Runnable task) implements Comparable<Timed> {
@@ -27,12 +28,11 @@ final class World {
         }
     }
 
-    private static final int QUIET_MILLIS = 3;
-
     private final Random random;
+    private final Trace trace;
     private final ConcurrentLinkedQueue<Runnable> posted = new ConcurrentLinkedQueue<>();
     private final PriorityQueue<Timed> timed = new PriorityQueue<>();
-    private final AtomicInteger snapshots = new AtomicInteger();
+    private final SnapshotThreads snapshots = new SnapshotThreads(this);
     private final AtomicLong clock = new AtomicLong(1_700_000_000_000L);
     private final Map<Integer, SimulatedNode> listening = new HashMap<>();
     private final List<Pipe> pipes = new ArrayList<>();
@@ -41,7 +41,16 @@ final class World {
     private long order;
 
     World(Random random) {
+        this(random, Trace.NONE);
+    }
+
+    World(Random random, Trace trace) {
         this.random = random;
+        this.trace = trace;
+    }
+
+    void trace(Supplier<String> event) {
+        trace.record(millis(), event);
     }
 
     long millis() {
@@ -61,20 +70,8 @@ final class World {
         timed.add(new Timed(clock.get() + millis, order++, task));
     }
 
-    /** Runs a task on a thread of its own; time does not go on before it ends. */
-    void snapshot(Runnable task) {
-        snapshots.incrementAndGet();
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        task.run();
-                    } finally {
-                        snapshots.decrementAndGet();
-                    }
-                },
-                "snapshot");
-        thread.setDaemon(true);
-        thread.start();
+    SnapshotThreads snapshots() {
+        return snapshots;
     }
 
     void listen(int port, SimulatedNode node) {
@@ -137,11 +134,10 @@ final class World {
     }
 
     /** Lets time pass, with everything that happens meanwhile. */
-    void run(long millis) throws InterruptedException {
+    void run(long millis) {
         long end = clock.get() + millis;
         while (true) {
             settle();
-            awaitSnapshots();
             Timed next = timed.peek();
             if (next == null || next.atMillis() > end) {
                 clock.set(end);
@@ -149,20 +145,9 @@ final class World {
             }
             timed.remove();
             clock.set(Math.max(clock.get(), next.atMillis()));
+            trace(() -> "timer " + next.order());
             next.task().run();
         }
-    }
-
-    /** Gives snapshot threads the time to do what they can: to end, or to wait for bytes that are still to arrive. */
-    private void awaitSnapshots() throws InterruptedException {
-        for (int quiet = 0; snapshots.get() > 0 && quiet < QUIET_MILLIS; quiet++) {
-            Thread.sleep(1);
-            if (!posted.isEmpty()) {
-                quiet = 0;
-                settle();
-            }
-        }
-        settle();
     }
 
     private void settle() {

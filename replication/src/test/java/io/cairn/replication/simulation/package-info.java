@@ -1,7 +1,7 @@
 /**
- * Nodes with real engines and real replication over a simulated network: one scheduler runs every connection, every link
- * and the clock; connections are cut, delayed and split at seeded points. Snapshots alone have threads, for which the
- * scheduler waits.
+ * Nodes with real engines and real replication over a simulated network. One scheduler runs every connection, every link,
+ * the syncs of the WAL and the clock, and connections are cut, delayed and split at seeded points. Tasks that may block
+ * have threads, but run only while the scheduler waits for them, so a seed determines the whole run.
  */
 @NullMarked
 package io.cairn.replication.simulation;
