@@ -53,10 +53,16 @@ final class CommittedHistory {
         boolean isImported = !Objects.equals(
                 groups.get(write), primary.replication.voter.report().group());
         if (!isImported && committed.add(write)) {
-            List<Write> before = primary.log().subList(0, index);
-            for (Commit earlier : commits.subList(0, commitsBefore.getOrDefault(write, 0))) {
-                if (earlier.write.slot() == write.slot() && !before.contains(earlier.write)) {
-                    throw new LostWriteError(earlier.write, primary);
+            Set<Write> before = new HashSet<>();
+            for (int i = 0; i < index; i++) {
+                if (primary.log().get(i).slot() == write.slot()) {
+                    before.add(primary.log().get(i));
+                }
+            }
+            for (int i = 0, end = commitsBefore.getOrDefault(write, 0); i < end; i++) {
+                Write earlier = commits.get(i).write;
+                if (earlier.slot() == write.slot() && !before.contains(earlier)) {
+                    throw new LostWriteError(earlier, primary);
                 }
             }
             commits.add(new Commit(write, primary.replication.voter.report()));
