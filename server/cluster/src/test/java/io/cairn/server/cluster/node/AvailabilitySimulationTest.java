@@ -13,6 +13,7 @@ import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.Topology.State;
 import io.cairn.server.cluster.node.SimulatedNode.Disk;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Trace;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -127,6 +128,22 @@ class AvailabilitySimulationTest {
             cluster.requireCommits("with node " + sick.number + " left as it is", RECOVERY_MILLIS);
             cluster.recover();
         }
+    }
+
+    @Seeded(runs = 1, longRuns = 200)
+    void aSeedDeterminesTheRun(long seed) throws Exception {
+        Trace.requireRepeatable(trace -> {
+                    create(seed);
+                    world.trace = trace;
+                    for (Fault fault : Fault.values()) {
+                        SimulatedNode node = anyNode();
+                        inflict(fault, node);
+                        cluster.run(FAILOVER_MILLIS);
+                        repair(node);
+                        cluster.run(TIMEOUT_MILLIS);
+                    }
+                })
+                .requireEvents("crash", "partition");
     }
 
     /** The faults are repaired one by one, and a node is lost as soon as all primaries report that they are healthy. */

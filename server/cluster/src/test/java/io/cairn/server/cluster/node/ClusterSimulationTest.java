@@ -12,6 +12,7 @@ import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.node.OperatorEvents.Event;
 import io.cairn.server.cluster.node.SimulatedNode.Disk;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Trace;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -42,8 +43,29 @@ class ClusterSimulationTest {
 
     @Seeded(runs = 15, longRuns = 5_000)
     void healsWhenTheNetworkDoes(long seed) {
+        injectFaultsAndHeal(seed, Trace.NONE);
+    }
+
+    @Seeded(runs = 1, longRuns = 200)
+    void aSeedDeterminesTheRun(long seed) throws Exception {
+        Trace.requireRepeatable(trace -> injectFaultsAndHeal(seed, trace)).requireEvents("send");
+    }
+
+    @Seeded(runs = 1, longRuns = 100)
+    void aSeedDeterminesTheRunWithOperatorEvents(long seed) throws Exception {
+        Trace.requireRepeatable(trace -> {
+                    Random random = new Random(seed);
+                    SimulatedCluster cluster = SimulatedCluster.small(random);
+                    cluster.world.trace = trace;
+                    applyOperatorEvents(cluster, random);
+                })
+                .requireEvents("send");
+    }
+
+    private void injectFaultsAndHeal(long seed, Trace trace) {
         Random random = new Random(seed);
         SimulatedWorld world = new SimulatedWorld(random);
+        world.trace = trace;
         int primaries = 3 + random.nextInt(2);
         world.create(primaries, primaries * (2 + random.nextInt(12 / primaries - 1)));
         for (long[] reached : reachedMillis) {

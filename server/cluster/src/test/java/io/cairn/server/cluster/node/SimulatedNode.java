@@ -181,6 +181,7 @@ final class SimulatedNode implements NodePorts {
 
     /** Its file has what was saved; of its data the end may be missing. */
     void crash() {
+        world.trace.record(world.nowMillis(), () -> "crash " + number + " log=" + log.size());
         machine = null;
         life++;
         int lost = isSynchronous() ? 0 : world.random.nextInt(forgetsMost + 1);

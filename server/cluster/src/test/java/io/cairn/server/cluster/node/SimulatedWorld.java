@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
+import io.cairn.server.cluster.bus.MessageWriter;
 import io.cairn.server.command.CommandException;
+import io.cairn.testing.Trace;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -58,6 +60,9 @@ final class SimulatedWorld {
 
     final CommittedHistory history = new CommittedHistory();
 
+    /** Receives the events. It may be set after the cluster has been created, on which all later events depend. */
+    Trace trace = Trace.NONE;
+
     SimulatedWorld(Random random) {
         this.random = random;
     }
@@ -85,6 +90,7 @@ final class SimulatedWorld {
             if (isLater) {
                 watch.run();
             }
+            trace.record(nowMillis, () -> "timer " + event.number);
             event.work.run();
         }
         nowMillis = until;
@@ -277,7 +283,12 @@ final class SimulatedWorld {
         }
 
         private void send(int to, BusMessage message) {
+            trace.record(
+                    nowMillis,
+                    () -> "send " + message.type() + " " + ends[1 - to].number + " to " + ends[to].number + " "
+                            + Trace.summary(MessageWriter.write(message)));
             if (!reach(ends[0], ends[1])) {
+                trace.record(nowMillis, () -> "lost in a partition");
                 isBroken = true;
             }
             if (isBroken || isClosed) {

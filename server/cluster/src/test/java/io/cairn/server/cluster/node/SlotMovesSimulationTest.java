@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.cluster.Topology;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Trace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -19,8 +20,18 @@ class SlotMovesSimulationTest {
 
     @Seeded(runs = 30, longRuns = 5_000)
     void nothingAcknowledgedIsLost(long seed) {
+        simulate(seed, Trace.NONE);
+    }
+
+    @Seeded(runs = 1, longRuns = 200)
+    void aSeedDeterminesTheRun(long seed) throws Exception {
+        Trace.requireRepeatable(trace -> simulate(seed, trace)).requireEvents("send");
+    }
+
+    private static void simulate(long seed, Trace trace) {
         Random random = new Random(seed);
         SimulatedWorld world = new SimulatedWorld(random);
+        world.trace = trace;
         int primaries = 4 + random.nextInt(2);
         world.create(primaries, primaries);
         world.nodes.forEach(node -> node.forgetsMost = 0);

@@ -11,6 +11,7 @@ import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.Topology;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Trace;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
@@ -33,7 +34,12 @@ class SynchronousSimulationTest {
 
     @Seeded(runs = 16, longRuns = 5_000)
     void nothingCommittedIsLost(long seed) {
-        simulate(seed, true);
+        simulate(seed, true, Trace.NONE);
+    }
+
+    @Seeded(runs = 1, longRuns = 200)
+    void aSeedDeterminesTheRun(long seed) throws Exception {
+        Trace.requireRepeatable(trace -> simulate(seed, true, trace)).requireEvents("send");
     }
 
     @Test
@@ -43,16 +49,17 @@ class SynchronousSimulationTest {
 
     private boolean losesAWriteWithoutTheRule(long seed) {
         try {
-            simulate(seed, false);
+            simulate(seed, false, Trace.NONE);
             return false;
         } catch (AssertionError e) {
             return e instanceof CommittedHistory.LostWriteError; // A shard may also just fail to recover.
         }
     }
 
-    private void simulate(long seed, boolean appliesElectionRule) {
+    private void simulate(long seed, boolean appliesElectionRule, Trace trace) {
         Random random = new Random(seed);
         use(SimulatedCluster.random(random));
+        world.trace = trace;
         world.appliesElectionRule = appliesElectionRule;
         for (int step = 0; step < STEPS; step++) {
             cluster.step(random);
