@@ -15,6 +15,7 @@ import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.FlushGate;
 import io.cairn.testing.server.RunningServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -292,8 +293,11 @@ final class CorruptionIT {
         }
         assertEquals(0, cairn("salvage", data, directory.resolve("complete")), out::toString);
         assertTrue(out.toString(ISO_8859_1).contains("keys=1003 lost_keys=0 lost_ranges=0"), out::toString);
-        try (RunningServer server = RunningServer.start("--dir", data.toString());
-                RespClient client = new RespClient(server.port())) {
+        FlushGate flushes = new FlushGate();
+        try (RunningServer server = RunningServer.start(flushes, "--dir", data.toString());
+                RespClient client = new RespClient(server.port());
+                flushes) {
+            flushes.hold(); // the salvage must find the following writes in the WAL
             assertEquals(1, cairn("salvage", data, salvaged), "the source is in use");
             client.succeed("RPUSH", "list", "last");
             client.succeed("RENAME", "list", "renamed");

@@ -3,9 +3,11 @@ package io.cairn.server.json;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.FlushGate;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -50,7 +52,12 @@ class JsonReplayIT {
     private Path path;
 
     private static RunningServer replicaOf(ScriptedPrimary primary) throws IOException {
+        return replicaOf(primary, StepObserver.NONE);
+    }
+
+    private static RunningServer replicaOf(ScriptedPrimary primary, StepObserver steps) throws IOException {
         return RunningServer.start(
+                steps,
                 "--replicaof",
                 "127.0.0.1",
                 Integer.toString(primary.port()),
@@ -144,9 +151,11 @@ class JsonReplayIT {
 
     @Test
     void reportsTheCommandsThatValkeyExecutesDifferently() throws IOException {
+        FlushGate flushes = new FlushGate();
         try (ScriptedPrimary primary = new ScriptedPrimary();
-                RunningServer replica = replicaOf(primary);
-                RespClient client = new RespClient(replica.port())) {
+                RunningServer replica = replicaOf(primary, flushes);
+                RespClient client = new RespClient(replica.port());
+                flushes) {
             primary.accept(true, ID);
             for (String command : ALIKE) {
                 primary.send(RESET);
@@ -156,12 +165,7 @@ class JsonReplayIT {
             primary.send("JSON.TOGGLE flag");
             assertEquals("", awaitApplied(primary, client));
             assertEquals("false", client.text("JSON.GET", "flag"));
-            // These two cause flushes in the background, which must not cover the following commands.
-            Await.await("a durable replication ID", replica.context().keyspace()::isIdentityDurable);
-            Await.await(
-                    "the first rollback point",
-                    () -> LiveDirectory.files(replica.directory()).stream()
-                            .anyMatch(file -> file.toString().matches(".*/rollback/(?!new/).*")));
+            flushes.hold(); // recovery would begin after the commands that a flush has covered
             int reported = 0;
             for (String command : DIFFERENT) {
                 primary.send(RESET);

@@ -12,6 +12,7 @@ import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.server.FlushGate;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -168,10 +169,14 @@ class DataTypeContractIT {
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory"})
     void isRecoveredAfterACrash(String engine) throws IOException {
-        try (RunningServer server = RunningServer.start("--engine", engine, "--appendfsync", "always");
+        FlushGate flushes = new FlushGate();
+        try (RunningServer server = RunningServer.start(flushes, "--engine", engine, "--appendfsync", "always");
                 RespClient client = new RespClient(server.port())) {
-            fill(client);
-            LiveDirectory.copy(server.directory(), path.resolve("first"));
+            try (flushes) {
+                flushes.hold();
+                fill(client);
+                LiveDirectory.copy(server.directory(), path.resolve("first"));
+            }
             assertOpens(read(client), path.resolve("first"), engine);
             client.succeed("SAVE");
             modify(client);
