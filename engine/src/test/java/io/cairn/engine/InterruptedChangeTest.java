@@ -9,6 +9,7 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.testing.LiveDirectory;
@@ -74,7 +75,7 @@ class InterruptedChangeTest {
         IOException refused = assertThrows(IOException.class, this::open);
         assertTrue(String.valueOf(refused.getMessage()).contains("is not restored yet"), refused.getMessage());
 
-        try (DirectoryRestore restore = DirectoryRestore.open(options(), "description\n")) {
+        try (DirectoryRestore restore = DirectoryRestore.open(options(), "description\n", StepObserver.NONE)) {
             assertEquals(DirectoryRestore.Leftover.FILES, restore.left());
             restore.retainFiles(Set.of("000007.sst"));
             assertTrue(Files.exists(leftover));

@@ -4,6 +4,8 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.rows.KeyUsage;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.RowStore;
@@ -65,6 +67,7 @@ public final class Staging implements Closeable {
     private final Limits limits;
     private final String name;
     private final ReceivedAccesses accesses;
+    private final StepObserver steps;
     private volatile UsageClock.@Nullable Form usageForm;
     private volatile @Nullable ResumeNote note;
     private volatile @Nullable AppliedState state;
@@ -75,20 +78,27 @@ public final class Staging implements Closeable {
     private volatile @Nullable Image image;
     private volatile Phase phase = Phase.FILLING;
 
-    private Staging(DataDirectory data, EngineOptions options, Limits limits, String name, @Nullable ResumeNote note) {
+    private Staging(
+            DataDirectory data,
+            EngineOptions options,
+            Limits limits,
+            String name,
+            @Nullable ResumeNote note,
+            StepObserver steps) {
         this.data = data;
         this.options = options;
         this.limits = limits;
         this.name = name;
         this.accesses = new ReceivedAccesses(data.generation(name));
         this.note = note;
+        this.steps = steps;
     }
 
     // ---- create or resume
 
     /** Creates a generation in a running engine. It can be resumed only after a call of {@link #record}. */
     public static Staging create(DataDirectory data, EngineOptions options, Limits limits) throws IOException {
-        return new Staging(data, options, limits, data.newGeneration(), null);
+        return new Staging(data, options, limits, data.newGeneration(), null, StepObserver.NONE);
     }
 
     /**
@@ -96,17 +106,23 @@ public final class Staging implements Closeable {
      * keeps the current generation until the new one replaces it; a restore does not.
      */
     public static Staging createOffline(
-            DataDirectory data, EngineOptions options, ResumeNote.Kind kind, String progress, String input)
+            DataDirectory data,
+            EngineOptions options,
+            ResumeNote.Kind kind,
+            String progress,
+            String input,
+            StepObserver steps)
             throws IOException {
         // First, so that the files which a crash leaves are recognized.
         data.note(new ResumeNote(ResumeNote.NO_GENERATION, kind, progress, input));
+        steps.at(Step.NOTE_WRITTEN);
         DataDirectory.Current current = kind == ResumeNote.Kind.RESTORE ? null : data.current();
         if (current == null) {
             data.announceFirst();
         }
         data.deleteLeftovers(
                 current == null || current.stage() == DataDirectory.Stage.MAKING ? null : current.generation());
-        Staging staging = create(data, options, options.limits());
+        Staging staging = new Staging(data, options, options.limits(), data.newGeneration(), null, steps);
         Files.createDirectories(staging.rowsDirectory());
         staging.record(kind, progress, input);
         return staging;
@@ -114,7 +130,13 @@ public final class Staging implements Closeable {
 
     /** Returns the generation that a note names. It opens no file. */
     public static Staging resume(DataDirectory data, EngineOptions options, Limits limits, ResumeNote note) {
-        return new Staging(data, options, limits, note.generation(), note);
+        return new Staging(data, options, limits, note.generation(), note, StepObserver.NONE);
+    }
+
+    /** Like {@link #resume}, in a directory that no engine has open. */
+    public static Staging resumeOffline(
+            DataDirectory data, EngineOptions options, ResumeNote note, StepObserver steps) {
+        return new Staging(data, options, options.limits(), note.generation(), note, steps);
     }
 
     /** Durably writes the resume note. */
@@ -122,6 +144,7 @@ public final class Staging implements Closeable {
         ResumeNote next = new ResumeNote(name, kind, progress, input);
         note = next; // first, because the file may exist even if writing it fails
         data.note(next);
+        steps.at(Step.NOTE_WRITTEN);
     }
 
     /** Returns the resume note, which must have been recorded. */
@@ -163,7 +186,7 @@ public final class Staging implements Closeable {
         if (options.memory()) {
             store = new MemoryRowStore();
         } else {
-            bulk = BulkLoad.begin(Files.createDirectories(rowsDirectory()), options.rocks());
+            use(BulkLoad.begin(Files.createDirectories(rowsDirectory()), options.rocks()));
         }
         loader = newLoader(state());
     }
@@ -171,8 +194,13 @@ public final class Staging implements Closeable {
     /** Continues loading keys after the {@link #storedState}. */
     public void resumeKeys(AppliedState stored) {
         state = stored;
-        bulk = BulkLoad.resume(rowsDirectory(), options.rocks(), stored.versions());
+        use(BulkLoad.resume(rowsDirectory(), options.rocks(), stored.versions()));
         loader = newLoader(stored);
+    }
+
+    private void use(BulkLoad load) {
+        load.beforeSystemRows(() -> steps.at(Step.KEYS_INGESTED));
+        bulk = load;
     }
 
     private Loader newLoader(AppliedState into) {
@@ -421,7 +449,9 @@ public final class Staging implements Closeable {
         closeFiles();
         phase = Phase.PUBLISHED;
         LocalFiles.sync(directory());
+        steps.at(Step.BEFORE_CURRENT);
         data.current(name, stage);
+        steps.at(Step.AFTER_CURRENT);
         data.deleteLeftovers(name);
     }
 

@@ -10,6 +10,8 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.StorageException;
@@ -73,7 +75,8 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
     private long commandsFrom;
     private long keptNanos = Stopwatch.nanos();
 
-    private DirectoryLoad(DataDirectory data, EngineOptions options, long keepMillis, Staging staging)
+    private DirectoryLoad(
+            DataDirectory data, EngineOptions options, long keepMillis, Staging staging, StepObserver observer)
             throws IOException {
         this.data = data;
         this.staging = staging;
@@ -86,7 +89,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
         this.state = stored == null
                 ? AppliedState.empty(WalIdentity.of(options.newId().get()), options.databases(), options.slots(), 0, -1)
                 : stored;
-        context = new EngineContext(options.clock());
+        context = new EngineContext(options.clock(), observer);
         context.configure(old -> old.withLimits(options.limits()));
     }
 
@@ -99,7 +102,8 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
      * @param keepMillis the maximum amount of work that an interruption may lose
      * @throws IOException if a server is using the directory or it is not empty; nothing has been changed in that case
      */
-    public static DirectoryLoad open(EngineOptions options, String input, boolean replaces, long keepMillis)
+    public static DirectoryLoad open(
+            EngineOptions options, String input, boolean replaces, long keepMillis, StepObserver observer)
             throws IOException {
         DataDirectory data = DataDirectory.open(options);
         try {
@@ -112,7 +116,7 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
                     && left.kind() == ResumeNote.Kind.LOAD
                     && left.input().equals(input)) {
                 return new DirectoryLoad(
-                        data, options, keepMillis, Staging.resume(data, options, options.limits(), left));
+                        data, options, keepMillis, Staging.resumeOffline(data, options, left, observer), observer);
             }
             if (left != null && !replaces) {
                 throw new DirectoryInUseException("data directory " + data.root()
@@ -129,7 +133,8 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
                     data,
                     options,
                     keepMillis,
-                    Staging.createOffline(data, options, ResumeNote.Kind.LOAD, begun, input));
+                    Staging.createOffline(data, options, ResumeNote.Kind.LOAD, begun, input, observer),
+                    observer);
         } catch (IOException | RuntimeException e) {
             data.close();
             throw e;
@@ -252,7 +257,9 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
             record(position, -1);
             staging.keep(position, db);
         } else {
+            context.steps().at(Step.BEFORE_FLUSH);
             running.flush(); // the rows include their position
+            context.steps().at(Step.AFTER_FLUSH);
         }
         keptNanos = Stopwatch.nanos();
     }

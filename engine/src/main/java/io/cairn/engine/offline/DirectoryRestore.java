@@ -8,6 +8,7 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.rows.Family;
@@ -68,10 +69,16 @@ public final class DirectoryRestore implements Closeable {
     private final Leftover left;
     private final EngineContext context;
 
-    private DirectoryRestore(DataDirectory data, EngineOptions options, String what, Staging staging, Leftover left) {
+    private DirectoryRestore(
+            DataDirectory data,
+            EngineOptions options,
+            String what,
+            Staging staging,
+            Leftover left,
+            StepObserver steps) {
         this.data = data;
         this.options = options;
-        this.context = new EngineContext(options.clock());
+        this.context = new EngineContext(options.clock(), steps);
         this.what = what;
         this.staging = staging;
         this.left = left;
@@ -127,7 +134,7 @@ public final class DirectoryRestore implements Closeable {
      * @param what a description that uniquely identifies what is being restored
      * @throws DirectoryInUseException if the directory holds anything else
      */
-    public static DirectoryRestore open(EngineOptions options, String what) throws IOException {
+    public static DirectoryRestore open(EngineOptions options, String what, StepObserver steps) throws IOException {
         requireFree(options.directory());
         DataDirectory data = DataDirectory.open(options);
         try {
@@ -136,18 +143,18 @@ public final class DirectoryRestore implements Closeable {
                     && note.progress().equals(RUNNING)
                     && note.input().equals(what)
                     && Files.isDirectory(data.store(note.generation()))) {
-                Staging resumed = Staging.resume(data, options, options.limits(), note);
-                return new DirectoryRestore(data, options, what, resumed, Leftover.ROWS);
+                Staging resumed = Staging.resumeOffline(data, options, note, steps);
+                return new DirectoryRestore(data, options, what, resumed, Leftover.ROWS, steps);
             }
             if (note != null && Files.isDirectory(data.store(note.generation()))) {
-                Staging resumed = Staging.resume(data, options, options.limits(), note);
+                Staging resumed = Staging.resumeOffline(data, options, note, steps);
                 resumed.record(ResumeNote.Kind.RESTORE, COPYING, what);
                 data.announceFirst(); // the earlier attempt may have made its generation current
                 data.deleteLeftovers(null);
-                return new DirectoryRestore(data, options, what, resumed, Leftover.FILES);
+                return new DirectoryRestore(data, options, what, resumed, Leftover.FILES, steps);
             }
-            Staging created = Staging.createOffline(data, options, ResumeNote.Kind.RESTORE, COPYING, what);
-            return new DirectoryRestore(data, options, what, created, Leftover.NOTHING);
+            Staging created = Staging.createOffline(data, options, ResumeNote.Kind.RESTORE, COPYING, what, steps);
+            return new DirectoryRestore(data, options, what, created, Leftover.NOTHING, steps);
         } catch (IOException | RuntimeException e) {
             data.close();
             throw e;
@@ -303,7 +310,7 @@ public final class DirectoryRestore implements Closeable {
     /** Deletes the files of an interrupted restore, if the directory has one, so that a server can start on it. */
     public static void discardUnfinished(EngineOptions options) throws IOException {
         if (earlierAttempt(DataDirectory.unlocked(options.directory())) != null) {
-            try (DirectoryRestore restore = open(options, "")) {
+            try (DirectoryRestore restore = open(options, "", StepObserver.NONE)) {
                 restore.discard();
             }
         }

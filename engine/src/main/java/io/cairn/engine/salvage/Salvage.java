@@ -10,6 +10,7 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.offline.DirectoryLoad;
 import io.cairn.engine.replay.CommandApplier;
 import io.cairn.engine.replay.CommandExecutor;
@@ -154,8 +155,8 @@ public final class Salvage implements InitialData {
     private Report into(EngineOptions target) throws IOException {
         // The lost keys are not stored, so an interrupted salvage must never be resumed.
         String input = "salvage " + target.newId().get();
-        try (DirectoryLoad load =
-                DirectoryLoad.open(state.hasSlots() ? target.inSlots() : target, input, false, Long.MAX_VALUE)) {
+        try (DirectoryLoad load = DirectoryLoad.open(
+                state.hasSlots() ? target.inSlots() : target, input, false, Long.MAX_VALUE, StepObserver.NONE)) {
             load.load(this);
             return new Report(load.keys(), offset, losses);
         }

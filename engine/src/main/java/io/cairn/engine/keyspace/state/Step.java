@@ -30,6 +30,10 @@ public enum Step {
     BEFORE_CUT,
     /** The WAL was truncated. */
     AFTER_CUT,
+    /** A load or a restore has written its resume note, but has not done the work that the note announces. */
+    NOTE_WRITTEN,
+    /** A load has ingested keys, but not the applied offset that covers them. */
+    KEYS_INGESTED,
     /** A received keyspace is complete and durable but not yet installed. */
     STAGED,
     /** CURRENT is about to be replaced. */

@@ -62,6 +62,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
     private final Writer own;
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final AtomicInteger tables = new AtomicInteger();
+    private volatile Runnable beforeSystemRows = () -> {};
 
     private BulkLoad(Path directory, RocksOptions options, boolean isNew) {
         RocksTuning tuning = new RocksTuning(options, RocksTuning.Purpose.BULK_LOAD);
@@ -204,6 +205,9 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         /** Writes a table in the background. SYSTEM rows are written last, so that they never describe missing rows. */
         private void write(Table table) {
             awaitAtMost(table.family() == Family.SYSTEM ? 0 : threadsMax - 1);
+            if (table.family() == Family.SYSTEM) {
+                beforeSystemRows.run();
+            }
             String name = "bulk-" + (tables.getAndIncrement() % PARALLELISM_MAX + 1);
             threads.add(Threads.startDaemon(name, () -> add(table)));
         }
@@ -249,6 +253,11 @@ public final class BulkLoad implements RowSink, AutoCloseable {
                     ? known
                     : new StorageException("cannot write rows: " + failed.getMessage(), failed);
         }
+    }
+
+    /** Registers a task that runs whenever SYSTEM rows are about to be written, after the rows that they describe. */
+    public void beforeSystemRows(Runnable task) {
+        beforeSystemRows = task;
     }
 
     /** Makes all rows so far durable as a resume point. SYSTEM rows may be written again afterwards. */

@@ -1,5 +1,6 @@
 package io.cairn.server.cli;
 
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.server.backup.tool.BackupTool;
 import io.cairn.server.inspect.CheckCommand;
 import io.cairn.server.inspect.LogCommand;
@@ -50,10 +51,15 @@ public final class Cairn {
      * the subcommand, which is still the first argument, presents itself as a program of that name.
      */
     public static int run(Console console, String... args) {
+        return run(console, StepObserver.NONE, args);
+    }
+
+    /** Runs a subcommand with an observer of the steps of a load or a restore. */
+    public static int run(Console console, StepObserver steps, String... args) {
         if (console.tool().equals("cairn")) {
-            return commands(console).execute(args);
+            return commands(console, steps).execute(args);
         }
-        CommandLine alias = subcommands(console).stream()
+        CommandLine alias = subcommands(console, steps).stream()
                 .filter(command -> command.getCommandName().equals(args[0]))
                 .findFirst()
                 .orElseThrow();
@@ -64,13 +70,17 @@ public final class Cairn {
 
     /** The root command with all subcommands. */
     static CommandLine commands(Console console) {
+        return commands(console, StepObserver.NONE);
+    }
+
+    private static CommandLine commands(Console console, StepObserver steps) {
         CommandLine root = new CommandLine(new Cairn());
-        subcommands(console).forEach(root::addSubcommand);
+        subcommands(console, steps).forEach(root::addSubcommand);
         return CommandLines.configure(root, console);
     }
 
     /** The subcommands, in the order of the help. */
-    private static List<CommandLine> subcommands(Console console) {
+    private static List<CommandLine> subcommands(Console console, StepObserver steps) {
         List<CommandLine> all = new ArrayList<>();
         all.add(ServerCommand.command());
         all.add(new CommandLine(new StatusCommand(console)));
@@ -79,8 +89,8 @@ public final class Cairn {
         all.add(new CommandLine(new CheckReplicasCommand(console)));
         all.add(new CommandLine(new SalvageCommand(console)));
         all.add(new CommandLine(new LogCommand(console)));
-        all.add(BackupTool.commands(console));
-        all.add(new CommandLine(new LoadTool(console)));
+        all.add(BackupTool.commands(console, steps));
+        all.add(new CommandLine(new LoadTool(console, steps)));
         all.add(RdbCommand.commands(console));
         all.add(ClusterCommand.command(console));
         all.add(new CommandLine(new RebalanceTool(console)));

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.AppenderBase;
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.offline.DirectoryInUseException;
 import io.cairn.engine.offline.DirectoryLoad;
 import io.cairn.engine.rows.StorageException;
@@ -106,11 +107,13 @@ public final class LoadTool implements Callable<Integer> {
     private JsonOption json = new JsonOption();
 
     private final Console console;
+    private final StepObserver steps;
     private volatile @Nullable ProgressLine progress;
 
     /** Creates the command. */
-    public LoadTool(Console console) {
+    public LoadTool(Console console, StepObserver steps) {
         this.console = console;
+        this.steps = steps;
     }
 
     @Override
@@ -166,7 +169,7 @@ public final class LoadTool implements Callable<Integer> {
         long started = Stopwatch.nanos();
         DataFiles data = DataFiles.all(files);
         EngineOptions options = new EngineSettings(configuration).options();
-        try (DirectoryLoad into = DirectoryLoad.open(options, data.identity(), replaces, keepMillis)) {
+        try (DirectoryLoad into = DirectoryLoad.open(options, data.identity(), replaces, keepMillis, steps)) {
             Loading loading = new Loading(options.clock());
             FileLoad load = new FileLoad(
                     data,

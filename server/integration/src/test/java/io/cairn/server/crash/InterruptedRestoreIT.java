@@ -4,16 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.keyspace.state.Step;
 import io.cairn.server.backup.tool.ToolRun;
-import io.cairn.server.cli.Cairn;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
-import io.cairn.testing.server.JavaCommand;
+import io.cairn.testing.server.HaltingTool;
 import io.cairn.testing.server.RunningServer;
-import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -28,8 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("smoke")
 final class InterruptedRestoreIT {
-    private static final int COUNTS = 300_000;
-    private static final int AT_ONCE = 5_000;
+    private static final int COUNTS = 5_000;
 
     @TempDir
     Path path;
@@ -48,19 +45,22 @@ final class InterruptedRestoreIT {
                 io.cairn.server.differential.RespClient figures =
                         new io.cairn.server.differential.RespClient(server.port())) {
             Archived.awaitBase(figures);
-            for (int i = 0; i < COUNTS; i += AT_ONCE) {
-                for (int j = 0; j < AT_ONCE; j++) {
-                    client.send("INCR", "count" + j % 10);
-                }
-                client.flush();
-                for (int j = 0; j < AT_ONCE; j++) {
-                    client.receive();
-                }
+            for (int i = 0; i < COUNTS; i++) {
+                client.send("INCR", "count" + i % 10);
+            }
+            client.flush();
+            for (int i = 0; i < COUNTS; i++) {
+                client.receive();
             }
             Archived.awaitArchived(figures);
         }
         Path restored = path.resolve("restored");
-        Await.await("a restore that is killed before it completes", () -> interrupts(restored, mode));
+        Path log = path.resolve("restore.log");
+        List<String> restore = List.of("backup", "restore", archived.archive().toString(), restored.toString(), mode);
+        HaltingTool.runUntil(Step.NOTE_WRITTEN, 2, log, restore); // the generation exists, but has no files
+        HaltingTool.runUntil(Step.AFTER_PUBLISH, 1, log, restore); // the replay has committed its first commands
+        assertTrue(Files.readString(restored.resolve("LOADING")).contains(" running"));
+        assertTrue(Files.readString(restored.resolve("CURRENT")).contains(" making"));
         try (ServerChild server = archived.startPlain("restored")) {
             assertFalse(server.listened(), "a server starts with what is not whole");
         }
@@ -81,41 +81,6 @@ final class InterruptedRestoreIT {
             for (int i = 0; i < 10; i++) {
                 assertEquals(Integer.toString(COUNTS / 10), client.text("GET", "count" + i));
             }
-        }
-    }
-
-    /** Kills a new restore and then its second run. Returns false if one completed while this thread was stalled. */
-    private boolean interrupts(Path restored, String mode) throws IOException, InterruptedException {
-        LocalFiles.deleteRecursively(restored);
-        Path marker = restored.resolve("LOADING");
-        killWhen(restored, mode, () -> Files.exists(marker));
-        killWhen(restored, mode, () -> isReplaying(restored));
-        return Files.exists(marker)
-                && Files.readString(restored.resolve("CURRENT")).contains(" making");
-    }
-
-    private static boolean isReplaying(Path restored) throws IOException {
-        try {
-            return Files.readString(restored.resolve("LOADING")).contains(" running")
-                    && Files.exists(restored.resolve("gen-000001/store"));
-        } catch (NoSuchFileException e) {
-            return false; // the restore has not started, or has completed
-        }
-    }
-
-    private void killWhen(Path restored, String mode, Await.Condition condition)
-            throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(JavaCommand.of(
-                        List.of(),
-                        Cairn.class.getName(),
-                        List.of("backup", "restore", path.resolve("archive").toString(), restored.toString(), mode)))
-                .redirectErrorStream(true)
-                .redirectOutput(path.resolve("restore.log").toFile())
-                .start();
-        try {
-            Await.await("the restore is under way", () -> condition.holds() || !process.isAlive());
-        } finally {
-            process.destroyForcibly().waitFor();
         }
     }
 }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.cli.Cairn;
+import io.cairn.engine.keyspace.state.Step;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.digest.DumpDiff;
 import io.cairn.snapshot.rdb.RdbEvents;
@@ -13,19 +13,17 @@ import io.cairn.testing.dataset.Peers;
 import io.cairn.testing.dataset.RandomDump;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.peer.RespClient;
-import io.cairn.testing.server.JavaCommand;
+import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.server.HaltingTool;
 import io.cairn.testing.server.RunningServer;
-import java.io.File;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,8 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that a load that is killed repeatedly, in the snapshot and in the commands, ends with the same data as Redis.
  */
 final class InterruptedLoadIT {
-    private static final int KEYS = 30_000;
-    private static final int COMMANDS = 60_000;
+    /** With {@code --keep-millis 0}, a load stores its progress after every 1,024 keys or commands. */
+    private static final int KEYS = 5_000;
+
+    private static final int COMMANDS = 6_001;
 
     private static final String INCR_SUM = "2bab3b661081db58bd2341920e0ba7cf5dc77b25";
     private static final String INCRBY_SUM = "5b833168cf05294e5b435aee0a8090bc9fd3e0c0";
@@ -94,40 +94,6 @@ final class InterruptedLoadIT {
         Files.writeString(file, text);
     }
 
-    private Process start(Path... files) throws IOException {
-        List<String> arguments = new ArrayList<>(List.of(
-                "load", "--dir", data.toString(), "--config", directory.resolve("conf") + "", "--keep-millis", "0"));
-        Stream.of(files).map(Path::toString).forEach(arguments::add);
-        List<String> command = JavaCommand.of(List.of(), Cairn.class.getName(), arguments);
-        File to = log.toFile();
-        return new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(to))
-                .start();
-    }
-
-    /** Number of the newest file of RocksDB's: it grows with each step that stays. */
-    private long progress() throws IOException {
-        try (Stream<Path> files =
-                Files.find(data, 3, (file, is) -> file.toString().endsWith(".sst"))) {
-            return files.map(file -> file.getFileName().toString().replace(".sst", ""))
-                    .filter(name -> name.matches("[0-9]+"))
-                    .mapToLong(Long::parseLong)
-                    .max()
-                    .orElse(0);
-        } catch (UncheckedIOException e) {
-            return 0; // a file has gone meanwhile
-        }
-    }
-
-    private boolean isAtCommands() throws IOException {
-        try {
-            return !Files.readString(data.resolve("LOADING")).split("\n", 2)[0].endsWith(" -1");
-        } catch (NoSuchFileException e) {
-            return false; // the load has not begun, or has just ended
-        }
-    }
-
     private String told() throws IOException {
         return Files.readString(log, StandardCharsets.UTF_8);
     }
@@ -149,7 +115,7 @@ final class InterruptedLoadIT {
             client.succeed("SAVE");
             Files.move(directory.resolve("dump.rdb"), expected);
         }
-        killAgainAndAgain(dump, commands);
+        loadWithKills(dump, commands);
         assertServes(expected);
     }
 
@@ -161,52 +127,51 @@ final class InterruptedLoadIT {
         try (RedisProcess redis = RedisProcess.start(directory);
                 RespClient client = redis.client()) {
             send(client, strings, KEYS, i -> List.of("SET", "mine:" + i * 7L % KEYS, "value " + i));
-            send(client, commands, COMMANDS / 2, InterruptedLoadIT::command);
+            send(client, commands, COMMANDS, InterruptedLoadIT::command);
             client.succeed("SAVE");
             Files.move(directory.resolve("dump.rdb"), expected);
         }
-        killAgainAndAgain(strings, commands);
+        loadWithKills(strings, commands);
         assertServes(expected);
     }
 
-    /** Each time a little later, until a load comes to its end. */
-    private void killAgainAndAgain(Path... files) throws Exception {
-        Files.writeString(directory.resolve("conf"), CONFIGURATION);
-        int kills = 0;
-        boolean hasCommands = false;
-        Process load = start(files);
-        while (true) {
-            long enough = progress() + 25 + 10L * kills;
-            while (load.isAlive() && progress() < enough) {
-                TimeUnit.MILLISECONDS.sleep(2);
-                if (!hasCommands && isAtCommands()) {
-                    hasCommands = true;
-                    enough = progress() + 15;
-                }
-            }
-            if (!load.isAlive()) {
-                assertEquals(0, load.exitValue(), told());
-                break;
-            }
-            load.destroyForcibly().waitFor();
-            if (Files.readString(data.resolve("CURRENT")).contains(" primary")) {
-                break; // the load had already published its data
-            }
-            kills++;
-            IOException refusal = assertThrows(
-                    IOException.class,
-                    () -> RunningServer.start("--dir", data.toString()).close());
-            assertTrue(
-                    String.valueOf(refusal.getMessage()).contains("cairn load was interrupted"), refusal.getMessage());
-            if (kills % 2 == 1) {
-                Path note = data.resolve("LOADING");
-                // Format 1, as releases without the kind of operation wrote it.
-                Files.writeString(note, Files.readString(note).replaceFirst("^cairn 2 (\\S+) load", "cairn 1 $1"));
-            }
-            load = start(files);
-        }
-        assertTrue(kills > 1, told());
-        assertTrue(told().contains("resuming with"), told());
+    /** Kills a load at each kind of step, always after it has made progress, and then lets it complete. */
+    private void loadWithKills(Path... files) throws Exception {
+        Path configuration = Files.writeString(directory.resolve("conf"), CONFIGURATION);
+        List<String> load = new ArrayList<>(
+                List.of("load", "--dir", data.toString(), "--config", configuration.toString(), "--keep-millis", "0"));
+        Stream.of(files).map(Path::toString).forEach(load::add);
+
+        kill(load, Step.KEYS_INGESTED, 2, false);
+        convertNoteToFormat1();
+        kill(load, Step.NOTE_WRITTEN, 2, false);
+        kill(load, Step.AFTER_FLUSH, 2, true);
+        convertNoteToFormat1();
+        kill(load, Step.BEFORE_FLUSH, 2, true);
+        CommandRun last = CommandRun.of(load.toArray()).exited(0);
+
+        List<Long> resumedKeys = Pattern.compile("resuming with ([0-9,]+) keys")
+                .matcher(told() + last)
+                .results()
+                .map(match -> Long.parseLong(match.group(1).replace(",", "")))
+                .toList();
+        assertEquals(4, resumedKeys.stream().filter(keys -> keys > 0).distinct().count(), told() + last);
+    }
+
+    private void kill(List<String> load, Step step, int occurrence, boolean isAtCommands) throws Exception {
+        HaltingTool.runUntil(step, occurrence, log, load);
+        String progress = Files.readAllLines(data.resolve("LOADING")).get(0);
+        assertEquals(isAtCommands, !progress.endsWith(" -1"), progress);
+        IOException refusal = assertThrows(
+                IOException.class,
+                () -> RunningServer.start("--dir", data.toString()).close());
+        assertTrue(String.valueOf(refusal.getMessage()).contains("cairn load was interrupted"), refusal.getMessage());
+    }
+
+    /** Releases that wrote format 1 did not record the kind of operation. */
+    private void convertNoteToFormat1() throws IOException {
+        Path note = data.resolve("LOADING");
+        Files.writeString(note, Files.readString(note).replaceFirst("^cairn 2 (\\S+) load", "cairn 1 $1"));
     }
 
     private void assertServes(Path expected) throws IOException {

@@ -1,5 +1,6 @@
 package io.cairn.server.backup.tool;
 
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.server.tool.CommandLines;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
@@ -22,11 +23,12 @@ public final class BackupTool {
 
     /** Runs the tool; returns its exit status. */
     static int run(Console console, String... args) {
-        return CommandLines.configure(commands(console), console).execute(args);
+        return CommandLines.configure(commands(console, StepObserver.NONE), console)
+                .execute(args);
     }
 
     /** The command with its subcommands. */
-    public static CommandLine commands(Console console) {
+    public static CommandLine commands(Console console, StepObserver steps) {
         return new CommandLine(new BackupTool())
                 .addSubcommand(new TakeCommand(console))
                 .addSubcommand(new FlushCommand(console))
@@ -35,8 +37,8 @@ public final class BackupTool {
                 .addSubcommand(new VerifyCommand(console))
                 .addSubcommand(new PruneCommand(console))
                 .addSubcommand(new ShowCommand(console, Clock.SYSTEM))
-                .addSubcommand(new RestoreCommand(console, Clock.SYSTEM))
-                .addSubcommand(new SeedCommand(console, Clock.SYSTEM))
+                .addSubcommand(new RestoreCommand(console, Clock.SYSTEM, steps))
+                .addSubcommand(new SeedCommand(console, Clock.SYSTEM, steps))
                 .addSubcommand(new ExportCommand(console))
                 .addSubcommand(new FollowCommand());
     }

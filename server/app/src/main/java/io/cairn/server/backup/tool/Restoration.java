@@ -1,6 +1,7 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.Manifest;
@@ -83,11 +84,12 @@ final class Restoration {
     }
 
     /** Restores from the archive at a location, and prints the result. */
-    void run(String location, Console console, Clock clock, boolean printsJson) throws IOException {
+    void run(String location, Console console, Clock clock, StepObserver steps, boolean printsJson)
+            throws IOException {
         Target wanted = target.target(console, clock);
         Restorer.Result result;
         try (ProgressDisplay progress = new ProgressDisplay(console)) {
-            Restorer restorer = new Restorer(Archive.open(location), clock, progress);
+            Restorer restorer = new Restorer(Archive.open(location), clock, progress, steps);
             result = Threads.call(
                     "restore",
                     Worker.STACK_BYTES,

@@ -1,5 +1,6 @@
 package io.cairn.server.backup.tool;
 
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.JsonOption;
@@ -23,6 +24,7 @@ import picocli.CommandLine.Mixin;
 final class RestoreCommand implements Callable<Integer> {
     private final Console console;
     private final Clock clock;
+    private final StepObserver steps;
 
     @Mixin
     private Restoration restoration = new Restoration();
@@ -30,15 +32,16 @@ final class RestoreCommand implements Callable<Integer> {
     @Mixin
     private JsonOption json = new JsonOption();
 
-    RestoreCommand(Console console, Clock clock) {
+    RestoreCommand(Console console, Clock clock, StepObserver steps) {
         this.console = console;
         this.clock = clock;
+        this.steps = steps;
     }
 
     @Override
     public Integer call() throws IOException {
         restoration.check();
-        restoration.run(restoration.location(), console, clock, json.isSet());
+        restoration.run(restoration.location(), console, clock, steps, json.isSet());
         return 0;
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.server.backup.tool;
 
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.offline.DirectoryInUseException;
 import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.engine.rows.StorageException;
@@ -39,6 +40,7 @@ import picocli.CommandLine.Mixin;
 final class SeedCommand implements Callable<Integer> {
     private final Console console;
     private final Clock clock;
+    private final StepObserver steps;
 
     @Mixin
     private Restoration restoration = new Restoration();
@@ -46,9 +48,10 @@ final class SeedCommand implements Callable<Integer> {
     @Mixin
     private Peers peers = new Peers();
 
-    SeedCommand(Console console, Clock clock) {
+    SeedCommand(Console console, Clock clock, StepObserver steps) {
         this.console = console;
         this.clock = clock;
+        this.steps = steps;
     }
 
     @Override
@@ -62,7 +65,7 @@ final class SeedCommand implements Callable<Integer> {
         } else {
             objection = peers.objection(console);
             if (objection == null) {
-                restoration.run(restoration.location(), console, clock, false);
+                restoration.run(restoration.location(), console, clock, steps, false);
             }
         }
         if (objection != null) {
@@ -88,7 +91,11 @@ final class SeedCommand implements Callable<Integer> {
             String host = peers.primaryHost();
             if (host != null) {
                 restoration.run(
-                        restoration.location().replace("{primary}", host.split("[.]", 2)[0]), console, clock, false);
+                        restoration.location().replace("{primary}", host.split("[.]", 2)[0]),
+                        console,
+                        clock,
+                        steps,
+                        false);
                 return null;
             }
         } catch (IOException | StorageException e) {

@@ -6,6 +6,7 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Divergence;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.engine.replay.CommandApplier;
 import io.cairn.engine.replay.CommandLookahead;
@@ -68,13 +69,15 @@ public final class Restorer {
     private final Archive archive;
     private final Clock clock;
     private final Listener listener;
+    private final StepObserver steps;
     private long collectedAt;
 
     /** Creates a restorer for an archive. */
-    public Restorer(Archive archive, Clock clock, Listener listener) {
+    public Restorer(Archive archive, Clock clock, Listener listener, StepObserver steps) {
         this.archive = archive;
         this.clock = clock;
         this.listener = listener;
+        this.steps = steps;
     }
 
     /**
@@ -142,7 +145,7 @@ public final class Restorer {
         listener.say("restoring base backup " + base.name() + " and " + plan.logBytes() + " bytes of log, up to offset "
                 + plan.position());
         String what = archive.storage().canonical() + "\n" + plan.id() + "\n" + mode + "\n";
-        try (DirectoryRestore restore = DirectoryRestore.open(into, what)) {
+        try (DirectoryRestore restore = DirectoryRestore.open(into, what, steps)) {
             try {
                 fill(restore, plan);
                 return completion.complete(restore, plan);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.server.backup.restore.Expiring;
 import io.cairn.server.backup.restore.Restorer;
 import io.cairn.server.backup.restore.Target;
@@ -139,7 +140,7 @@ final class ArchiveTest {
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, "--dir", directory.toString());
         EngineOptions options = new EngineSettings(configuration).options();
-        Restorer restorer = new Restorer(archive, Clock.SYSTEM, text -> {});
+        Restorer restorer = new Restorer(archive, Clock.SYSTEM, text -> {}, StepObserver.NONE);
         return String.valueOf(assertThrows(
                         IOException.class, () -> restorer.restore(Target.LATEST, base -> options, Expiring.AS_IT_WAS))
                 .getMessage());
