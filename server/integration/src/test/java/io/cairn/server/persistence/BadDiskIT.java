@@ -3,7 +3,6 @@ package io.cairn.server.persistence;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.Main;
 import io.cairn.testing.peer.Await;
@@ -24,101 +23,20 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests disk reads that fail or hang until the fault is cleared. A preloaded library injects the faults, controlled by
- * two files.
- */
+/** Tests reads, writes and syncs that fail or hang on a {@link BadDisk} until the fault is cleared. */
 final class BadDiskIT {
     private static final int KEYS = 20_000;
-    private static final String LIBRARY = """
-            #define _GNU_SOURCE
-            #include <errno.h>
-            #include <stdio.h>
-            #include <stdlib.h>
-            #include <string.h>
-            #include <sys/syscall.h>
-            #include <sys/uio.h>
-            #include <unistd.h>
-
-            static int told(const char *what) {
-                char path[4096];
-                snprintf(path, sizeof path, "%s/%s", getenv("BAD_DISK"), what);
-                return access(path, F_OK) == 0;
-            }
-
-            ssize_t pread64(int fd, void *into, size_t bytes, off_t at) {
-                char link[64], file[4096];
-                snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-                ssize_t length = readlink(link, file, sizeof file);
-                if (length > 4 && memcmp(file + length - 4, ".sst", 4) == 0) {
-                    while (told("hangs")) usleep(1000);
-                    if (told("fails")) {
-                        errno = EIO;
-                        return -1;
-                    }
-                }
-                return syscall(SYS_pread64, fd, into, bytes, at);
-            }
-
-            ssize_t pread(int fd, void *into, size_t bytes, off_t at) {
-                return pread64(fd, into, bytes, at);
-            }
-
-            /* The file "refuses" or "unsynced": an error number, and a part of the path of files that meet it. */
-            static int refused(const char *what, int fd) {
-                char path[4096], link[64], file[4096], part[256];
-                int number;
-                snprintf(path, sizeof path, "%s/%s", getenv("BAD_DISK"), what);
-                FILE *told = fopen(path, "r");
-                if (!told) return 0;
-                int read = fscanf(told, "%d %255s", &number, part);
-                fclose(told);
-                if (read != 2) return 0;
-                snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-                ssize_t length = readlink(link, file, sizeof file - 1);
-                file[length > 0 ? length : 0] = 0;
-                if (!strstr(file, part)) return 0;
-                errno = number;
-                return 1;
-            }
-
-            ssize_t write(int fd, const void *from, size_t bytes) {
-                return fd > 2 && refused("refuses", fd) ? -1 : syscall(SYS_write, fd, from, bytes);
-            }
-
-            ssize_t pwrite64(int fd, const void *from, size_t bytes, off_t at) {
-                return refused("refuses", fd) ? -1 : syscall(SYS_pwrite64, fd, from, bytes, at);
-            }
-
-            ssize_t writev(int fd, const struct iovec *from, int parts) {
-                return refused("refuses", fd) ? -1 : syscall(SYS_writev, fd, from, parts);
-            }
-
-            int fdatasync(int fd) {
-                return refused("unsynced", fd) ? -1 : syscall(SYS_fdatasync, fd);
-            }
-
-            int fsync(int fd) {
-                return refused("unsynced", fd) ? -1 : syscall(SYS_fsync, fd);
-            }
-            """;
 
     @TempDir
     private Path directory;
 
+    private BadDisk disk;
     private Process process;
     private int port;
 
     @BeforeEach
     void startWithAllOnDisk() throws Exception {
-        Path source = Files.writeString(directory.resolve("disk.c"), LIBRARY);
-        assumeTrue(
-                Files.isExecutable(Path.of("/usr/bin/cc")), "there is no compiler for the library that plays the disk");
-        Process compiler = new ProcessBuilder(
-                        "/usr/bin/cc", "-shared", "-fPIC", "-o", library().toString(), source.toString())
-                .inheritIO()
-                .start();
-        assertEquals(0, compiler.waitFor());
+        disk = BadDisk.compile(directory);
         Files.createDirectories(directory.resolve("data"));
         start();
         try (RawClient wire = connect()) {
@@ -138,10 +56,6 @@ final class BadDiskIT {
     void end() throws InterruptedException {
         process.destroy();
         assertTrue(process.waitFor(Await.PATIENCE_MILLIS, TimeUnit.MILLISECONDS), "did not end");
-    }
-
-    private Path library() {
-        return directory.resolve("disk.so");
     }
 
     private static String value(int key) {
@@ -168,8 +82,7 @@ final class BadDiskIT {
                                 "1mb")))
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("output").toFile());
-        builder.environment().put("LD_PRELOAD", library().toString());
-        builder.environment().put("BAD_DISK", directory.toString());
+        builder.environment().putAll(disk.environment());
         process = builder.start();
         connect().close();
     }
@@ -186,7 +99,7 @@ final class BadDiskIT {
     void answersAnErrorWhileReadsFailAndValuesAfterwards() throws Exception {
         try (RawClient wire = connect()) {
             assertEquals("+OK\r\n", wire.call("SET", "hot", "1"));
-            Path fails = Files.createFile(directory.resolve("fails"));
+            Path fails = disk.inject("fails", "");
             int errors = 0;
             for (int key = 0; key < KEYS; key += 100) {
                 String reply = wire.call("GET", "key" + key);
@@ -215,7 +128,7 @@ final class BadDiskIT {
         try (RawClient cold = connect();
                 RawClient hot = connect()) {
             assertEquals("+OK\r\n", hot.call("SET", "hot", "1"));
-            Path hangs = Files.createFile(directory.resolve("hangs"));
+            Path hangs = disk.inject("hangs", "");
             String[] keys = {"key77", "key5077", "key9077", "key12077", "key15077", "key18077"};
             for (String key : keys) {
                 cold.send(RawClient.request("GET", key));
@@ -259,7 +172,7 @@ final class BadDiskIT {
     private void refuseAndAccept(String fault, String what, String named, List<Integer> acknowledged) throws Exception {
         RawClient waiting = connect();
         assertEquals("+OK\r\n", waiting.call("SET", "hot", "1"));
-        Path told = Files.writeString(directory.resolve(fault), what);
+        Path told = disk.inject(fault, what);
         String refused = "";
         while (!refused.startsWith("-")) {
             try (RawClient wire = connect()) {
