@@ -3,7 +3,6 @@ package io.cairn.engine.rows.rocks;
 import io.cairn.engine.rows.Family;
 import java.util.EnumMap;
 import java.util.Map;
-import org.rocksdb.MutableColumnFamilyOptions;
 
 /**
  * Enables RocksDB's garbage collection of blob files only while they contain much garbage.
@@ -56,9 +55,7 @@ final class BlobCollection {
                 "change the garbage collection of blob files",
                 db -> db.setOptions(
                         database.handle(family),
-                        MutableColumnFamilyOptions.builder()
-                                .setBlobGarbageCollectionAgeCutoff(cutoff)
-                                .build()));
+                        FractionalOptions.change("blob_garbage_collection_age_cutoff", cutoff)));
         cutoffs.put(family, cutoff);
     }
 

@@ -90,6 +90,9 @@ public final class RocksTuning implements AutoCloseable {
     /** While blob files are being collected, RocksDB starts compactions until their share of garbage is below this. */
     static final double BLOB_GARBAGE_MAX = 0.25;
 
+    /** RocksDB's default for the size of a compaction, in files of the target size. */
+    private static final int COMPACTION_FILES = 25;
+
     /** What the database is opened for. */
     public enum Purpose {
         LIVE,
@@ -258,6 +261,15 @@ public final class RocksTuning implements AutoCloseable {
         return compactionLimiter;
     }
 
+    /**
+     * The limit of one compaction with which a column family is opened. {@code RocksDB.getOptions} cannot provide it,
+     * because it fails in a locale with a decimal comma.
+     */
+    long maxCompactionBytes(Family family) {
+        ColumnFamilyOptions of = familyOptions(family);
+        return of.maxCompactionBytes() != 0 ? of.maxCompactionBytes() : COMPACTION_FILES * of.targetFileSizeBase();
+    }
+
     ColumnFamilyOptions familyOptions(Family family) {
         return families.get(family.ordinal()).getOptions();
     }
@@ -371,6 +383,7 @@ public final class RocksTuning implements AutoCloseable {
             set(names, "disable_auto_compactions", true);
         }
         configured.addTo(names);
+        FractionalOptions.rewrite(names);
         ColumnFamilyOptions created;
         try (ConfigOptions strict = new ConfigOptions()) {
             strict.setIgnoreUnknownOptions(false);

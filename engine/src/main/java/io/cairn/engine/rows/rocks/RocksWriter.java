@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactionOptions;
 import org.rocksdb.CompressionType;
@@ -63,7 +62,6 @@ public final class RocksWriter implements AutoCloseable {
     // Compactions in progress; guarded by itself.
     private final List<CompactRangeOptions> compactions = new ArrayList<>();
     private volatile boolean compactionsCanceled;
-    private final long[] maxCompactionBytes = new long[Family.values().length]; // as configured; guarded by this
     private long compactionBytes = Long.MAX_VALUE; // guarded by this
     private final Map<Family, Long> fileBytes = new EnumMap<>(Family.class); // guarded by this
     private volatile @Nullable FileStore fileSystem; // cached, because finding it reads the entire mount table
@@ -346,15 +344,11 @@ public final class RocksWriter implements AutoCloseable {
         }
         database.work("change the compaction size limit", db -> {
             for (Family family : Family.values()) {
-                ColumnFamilyHandle handle = database.handle(family);
-                int at = family.ordinal();
-                if (compactionBytes == Long.MAX_VALUE) {
-                    maxCompactionBytes[at] = db.getOptions(handle).maxCompactionBytes();
-                }
-                long bytes = Math.min(fitting, maxCompactionBytes[at]);
-                if (bytes != Math.min(compactionBytes, maxCompactionBytes[at])) {
+                long configured = database.tuning().maxCompactionBytes(family);
+                long bytes = Math.min(fitting, configured);
+                if (bytes != Math.min(compactionBytes, configured)) {
                     db.setOptions(
-                            handle,
+                            database.handle(family),
                             MutableColumnFamilyOptions.builder()
                                     .setMaxCompactionBytes(bytes)
                                     .build());

@@ -1,0 +1,58 @@
+package io.cairn.engine.rows.rocks;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.math.BigDecimal;
+import java.util.Properties;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.rocksdb.MutableColumnFamilyOptions;
+
+/**
+ * Passes options with a fractional value to RocksDB in a form that has no decimal separator, such as {@code 25E-2}.
+ * RocksDB parses them in the C locale of the process, and silently reads {@code 0.25} as 0 if that has a decimal comma.
+ *
+ * <p><i>Immutable.</i>
+ */
+final class FractionalOptions {
+    /** The column family options of the type {@code double}. For an integer, RocksDB would ignore the exponent. */
+    static final Set<String> NAMES = Set.of(
+            "blob_garbage_collection_age_cutoff",
+            "blob_garbage_collection_force_threshold",
+            "experimental_mempurge_threshold",
+            "max_bytes_for_level_multiplier",
+            "memtable_prefix_bloom_size_ratio",
+            "read_triggered_compaction_threshold");
+
+    private static final Pattern DECIMAL = Pattern.compile("[+-]?(\\d+\\.\\d*|\\.\\d+)([eE][+-]?\\d{1,4})?");
+
+    private FractionalOptions() {}
+
+    /** Rewrites the fractional values among column family options. RocksDB judges those that are not decimal numbers. */
+    static void rewrite(Properties options) {
+        for (String name : NAMES) {
+            String value = options.getProperty(name, "");
+            if (DECIMAL.matcher(value).matches()) {
+                options.setProperty(name, text(new BigDecimal(value)));
+            }
+        }
+    }
+
+    /** A change of one option. RocksDB's builder and parser always print a point, so this uses their constructor. */
+    static MutableColumnFamilyOptions change(String name, double value) {
+        try {
+            Class<MutableColumnFamilyOptions> type = MutableColumnFamilyOptions.class;
+            return (MutableColumnFamilyOptions) MethodHandles.privateLookupIn(type, MethodHandles.lookup())
+                    .findConstructor(type, MethodType.methodType(void.class, String[].class, String[].class))
+                    .invoke(new String[] {name}, new String[] {text(BigDecimal.valueOf(value))});
+        } catch (RuntimeException | Error e) {
+            throw e;
+        } catch (Throwable e) {
+            throw new IllegalStateException("this version of RocksDB lacks the constructor of its mutable options", e);
+        }
+    }
+
+    private static String text(BigDecimal value) {
+        return value.unscaledValue() + "E" + -value.scale();
+    }
+}
