@@ -6,7 +6,6 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -79,19 +78,11 @@ public final class LocalFiles {
         try (InputStream in = readUncached(file)) {
             return Arrays.equals(in.readNBytes(expected.length + 1), expected);
         } catch (IOException e) {
-            if (isDataLoss(e)) {
+            if (SystemError.isDataLoss(e)) {
                 return false;
             }
             throw e;
         }
-    }
-
-    /** Whether an error means that a file or a sector is lost, unlike a lack of file descriptors, for example. */
-    public static boolean isDataLoss(Exception e) {
-        String message = String.valueOf(e.getMessage());
-        return e instanceof NoSuchFileException
-                || message.contains("Input/output error")
-                || message.contains("No such file or directory");
     }
 
     /** Deletes a file, or a directory with its contents, if it exists. */

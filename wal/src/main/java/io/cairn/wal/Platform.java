@@ -2,9 +2,12 @@ package io.cairn.wal;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.function.Function;
 
 /**
@@ -26,6 +29,9 @@ public enum Platform {
 
     /** The system of this process. */
     public static final Platform CURRENT = named(NAME);
+
+    /** The encoding in which the JDK exchanges file names and error texts with the C library. */
+    static final Charset NATIVE_ENCODING = nativeEncoding();
 
     /** A feature that some systems cannot offer. */
     public enum Feature {
@@ -50,6 +56,11 @@ public enum Platform {
         return name.equals("Linux") ? LINUX : name.startsWith("Windows") ? WINDOWS : UNIX;
     }
 
+    private static Charset nativeEncoding() {
+        String name = System.getProperty("sun.jnu.encoding", "UTF-8");
+        return Charset.isSupported(name) ? Charset.forName(name) : StandardCharsets.UTF_8;
+    }
+
     /** Throws the exception that {@code refusal} makes from a message, if this system lacks the feature. */
     public <E extends Exception> void require(Feature feature, Function<String, E> refusal) throws E {
         if (this == WINDOWS || (this == UNIX && feature.needsLinux)) {
@@ -71,6 +82,17 @@ public enum Platform {
     /** Whether Java's direct I/O is usable. On Windows, a file that was read with it cannot be replaced afterwards. */
     boolean hasDirectIo() {
         return this != WINDOWS;
+    }
+
+    /** Whether a path names the same file in UTF-8 as in the encoding of the locale, on which only Linux depends. */
+    public boolean isUtf8(Path path) {
+        String name = path.toString();
+        return this != LINUX || Arrays.equals(name.getBytes(NATIVE_ENCODING), name.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Whether the texts of errors can be translated in a way that {@link SystemError} can learn. */
+    boolean translatesErrors() {
+        return this == LINUX;
     }
 
     /** Whether the kernel is expected to report a {@link BootId}. */

@@ -111,7 +111,7 @@ final class SegmentChecks {
 
     /** Whether an error in a file that this process has written or recovered means that it is corrupt. */
     static boolean meansCorruption(IOException e) {
-        return e instanceof CorruptWalException || e instanceof WalTooNewException || LocalFiles.isDataLoss(e);
+        return e instanceof CorruptWalException || e instanceof WalTooNewException || SystemError.isDataLoss(e);
     }
 
     /** Marks a segment as corrupt, so that neither it nor any earlier segment is sent to replicas. */

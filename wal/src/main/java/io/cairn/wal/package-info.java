@@ -8,8 +8,8 @@
  *
  * <p>All file access goes through {@link io.cairn.wal.Directory}, so that tests can simulate any disk
  * failure. This package does not depend on commands, the row store or sockets; every other module may use it.
- * It therefore also has their shared code for threads and files: {@link io.cairn.wal.Threads} and
- * {@link io.cairn.wal.LocalFiles}.
+ * It therefore also has their shared code for threads, files and their errors: {@link io.cairn.wal.Threads},
+ * {@link io.cairn.wal.LocalFiles} and {@link io.cairn.wal.SystemError}.
  */
 @NullMarked
 package io.cairn.wal;

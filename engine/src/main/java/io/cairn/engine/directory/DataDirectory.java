@@ -3,6 +3,7 @@ package io.cairn.engine.directory;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.wal.LocalFiles;
 import io.cairn.wal.Platform;
+import io.cairn.wal.SystemError;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -130,6 +131,7 @@ public final class DataDirectory implements Closeable {
      *     process's PID if known
      */
     public static DataDirectory open(EngineOptions options) throws IOException {
+        SystemError.learnTranslations();
         Path root = options.directory();
         Path key = Files.createDirectories(root).toRealPath();
         if (!LOCKED.add(key)) {

@@ -14,7 +14,7 @@ import io.cairn.wal.CommitLog;
 import io.cairn.wal.CorruptWalException;
 import io.cairn.wal.Directory;
 import io.cairn.wal.FsDirectory;
-import io.cairn.wal.LocalFiles;
+import io.cairn.wal.SystemError;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -134,7 +134,7 @@ final class ScrubbedFiles {
         } catch (CorruptStoreException e) {
             problem = String.valueOf(e.getMessage());
         } catch (IOException e) {
-            if (!LocalFiles.isDataLoss(e) && list().contains(name)) {
+            if (!SystemError.isDataLoss(e) && list().contains(name)) {
                 throw e;
             }
             problem = e.toString();

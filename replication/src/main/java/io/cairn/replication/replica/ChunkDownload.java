@@ -10,6 +10,7 @@ import io.cairn.replication.peer.SyncProgress;
 import io.cairn.snapshot.chunk.Chunk;
 import io.cairn.snapshot.chunk.ChunkParser;
 import io.cairn.snapshot.chunk.ChunkPosition;
+import io.cairn.wal.SystemError;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -32,7 +33,6 @@ import org.slf4j.LoggerFactory;
  */
 final class ChunkDownload implements Download {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkDownload.class);
-    private static final String NO_SPACE = "No space left on device"; // the operating system's message
 
     private final LinkContext context;
     private final SnapshotSpace space;
@@ -233,8 +233,9 @@ final class ChunkDownload implements Download {
         discard();
         if (attached == null) {
             LOG.error("snapshot rejected, keeping the old data reason=\"{}\"", cause.getMessage(), cause);
-        } else if (String.valueOf(cause.getMessage()).contains(NO_SPACE)) {
-            attached.failed(new StoreFullException("cannot store the snapshot: " + NO_SPACE, cause));
+        } else if (SystemError.NO_SPACE.isReportedBy(cause)) {
+            String message = "cannot store the snapshot: " + SystemError.NO_SPACE.english();
+            attached.failed(new StoreFullException(message, cause));
         } else {
             attached.failed(cause);
         }

@@ -7,6 +7,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.server.launch.Secrets;
+import io.cairn.wal.SystemError;
 import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -125,7 +126,8 @@ public final class Main {
             return missing.getFile() + " is missing: create it, or choose another path";
         }
         String message = String.valueOf(e.getMessage());
-        return message.endsWith("No space left on device")
+        // A message that continues after the text of the error already has a remedy.
+        return SystemError.NO_SPACE.endsMessageOf(e)
                 ? message + ": free up space on the disk of the data directory"
                 : message;
     }

@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.wal.SystemError;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +56,7 @@ public final class FileChecksums {
             reader.open(file.toString());
             reader.verifyChecksum();
         } catch (RocksDBException e) {
-            if (!isDirect || !String.valueOf(e.getMessage()).contains("Invalid argument")) {
+            if (!isDirect || !SystemError.INVALID_ARGUMENT.isReportedBy(e)) {
                 throw e;
             }
             verifyTable(file, false); // the file system has no direct I/O

@@ -1,7 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.wal.Directory;
-import io.cairn.wal.LocalFiles;
+import io.cairn.wal.SystemError;
 import io.cairn.wal.WalFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -45,7 +45,7 @@ final class ManifestFile {
                 }
             }
         } catch (IOException e) {
-            if (!LocalFiles.isDataLoss(e)) {
+            if (!SystemError.isDataLoss(e)) {
                 throw e;
             }
         }

@@ -10,7 +10,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
-import io.cairn.wal.LocalFiles;
+import io.cairn.wal.SystemError;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -263,7 +263,7 @@ public final class RocksDatabase {
      */
     RuntimeException readFailure(RocksDBException e) {
         String message = String.valueOf(e.getMessage());
-        boolean isLost = LocalFiles.isDataLoss(e)
+        boolean isLost = SystemError.isDataLoss(e)
                 && (!isStrict || corruption.files().keySet().stream().anyMatch(message::contains));
         return reported(isLost ? RocksFailures.corrupt("read", e) : RocksFailures.ofRead(e));
     }

@@ -43,6 +43,10 @@ public final class RocksDirectory {
             throw new StorageException("RocksDB cannot use a path with a character above U+FFFF, such as an emoji: "
                     + directory + "; rename the directory, or reach it through a symbolic link");
         }
+        if (!Platform.CURRENT.isUtf8(directory)) {
+            throw new StorageException("RocksDB needs a UTF-8 locale for a path that is not ASCII: " + directory
+                    + "; set LC_ALL=C.UTF-8, or reach the directory through a symbolic link");
+        }
         if (!Files.exists(directory)) {
             createDirectories(directory);
             return;

@@ -4,7 +4,7 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.WouldBlockException;
-import io.cairn.wal.LocalFiles;
+import io.cairn.wal.SystemError;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +41,7 @@ public final class RocksFailures {
 
     /** The exception for a database that cannot be opened. */
     static StorageException ofOpen(Path directory, RocksDBException e) {
-        return LocalFiles.isDataLoss(e) ? corrupt("open " + directory, e) : of("open " + directory, e);
+        return SystemError.isDataLoss(e) ? corrupt("open " + directory, e) : of("open " + directory, e);
     }
 
     static CorruptStoreException corrupt(String what, RocksDBException e) {
@@ -52,7 +52,7 @@ public final class RocksFailures {
     /** The exception for a file system failure in the operation {@code what} on the database's files. */
     static StorageException of(String what, IOException e) {
         String message = "row store could not " + what + ": " + e;
-        return message.endsWith("No space left on device")
+        return SystemError.NO_SPACE.isReportedBy(e)
                 ? new StoreFullException(message + ": free some disk space", e)
                 : new StorageException(message, e);
     }

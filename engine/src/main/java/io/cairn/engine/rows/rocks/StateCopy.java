@@ -5,7 +5,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.StateKeys;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.wal.LocalFiles;
+import io.cairn.wal.SystemError;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -119,7 +119,7 @@ public final class StateCopy {
         try {
             bytes = ByteBuffer.wrap(Files.readAllBytes(store.resolve(FILE)));
         } catch (IOException e) {
-            if (LocalFiles.isDataLoss(e)) {
+            if (SystemError.isDataLoss(e)) {
                 return rows;
             }
             throw e;

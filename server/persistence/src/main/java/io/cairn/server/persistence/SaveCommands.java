@@ -13,6 +13,7 @@ import io.cairn.server.command.Reply;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.session.Session;
+import io.cairn.wal.SystemError;
 import io.cairn.wal.Threads;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
@@ -280,8 +281,10 @@ public final class SaveCommands implements AutoCloseable {
         }
     }
 
-    private static boolean isFull(String ofSystem) {
-        return ofSystem.contains("No space left on device") || ofSystem.contains("Disk quota exceeded");
+    private static boolean isFull(Throwable failure) {
+        return failure instanceof StoreFullException
+                || SystemError.NO_SPACE.isReportedBy(failure)
+                || SystemError.QUOTA_EXCEEDED.isReportedBy(failure);
     }
 
     private void logFailure(Throwable failure) {
@@ -289,7 +292,7 @@ public final class SaveCommands implements AutoCloseable {
             LOG.warn(NO_SPACE);
         } else if (failure instanceof InterruptedIOException) { // Caused by BGSAVE CANCEL or by shutdown.
             LOG.info("background save cancelled");
-        } else if (failure instanceof StoreFullException || isFull(String.valueOf(failure.getMessage()))) {
+        } else if (isFull(failure)) {
             lacksSpace = true;
             LOG.error("dump file could not be written reason=\"{}\"", failure.getMessage());
         } else {

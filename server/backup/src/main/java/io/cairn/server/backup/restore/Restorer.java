@@ -22,6 +22,7 @@ import io.cairn.server.backup.archive.DataFiles;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.storage.Prefetcher;
 import io.cairn.server.replay.FileCommands;
+import io.cairn.wal.SystemError;
 import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +41,6 @@ public final class Restorer {
     private static final String AS_REPLICA = "replica";
     private static final String OTHER_SOURCE =
             "use a backup of the primary, or start the replica with an empty directory";
-    private static final String NO_SPACE = "No space left on device"; // the operating system's message
 
     /** Receives progress reports. */
     public interface Listener {
@@ -166,8 +166,7 @@ public final class Restorer {
 
     private static boolean isDiskFull(Exception e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-            if (cause instanceof StoreFullException
-                    || String.valueOf(cause.getMessage()).contains(NO_SPACE)) {
+            if (cause instanceof StoreFullException || SystemError.NO_SPACE.isReportedBy(cause)) {
                 return true;
             }
         }
