@@ -114,6 +114,8 @@ launch_from() {
         *[Uu][Tt][Ff]8 | *[Uu][Tt][Ff]-8) ;;
         *) if [ "$SYSTEM" = Darwin ]; then export LC_ALL=en_US.UTF-8; else export LC_ALL=C.UTF-8; fi ;;
     esac
+    # The C library would translate the system's errors, which appear in the log and in replies.
+    export LANGUAGE=C
     [ -t 2 ] && terminal=yes
     commands=$(
         for name in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS; do # these are meant for the program

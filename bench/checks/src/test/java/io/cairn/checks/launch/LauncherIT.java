@@ -80,6 +80,16 @@ class LauncherIT {
         assertTrue(refused.errors().contains("in JDK_JAVA_OPTIONS conflicts with"), refused.errors());
     }
 
+    @Test
+    void turnsOffTheTranslationOfSystemErrors() throws Exception {
+        Path java = Files.createDirectories(dir.resolve("jdk/bin")).resolve("java");
+        Files.writeString(java, "#!/bin/sh\necho 'printenv LANGUAGE'\n"); // The launcher runs what it prints.
+        assertTrue(java.toFile().setExecutable(true));
+        Files.writeString(dir.resolve("jdk/release"), "JAVA_VERSION=\"17\"\n");
+        Result result = server(Map.of("CAIRN_JAVA_HOME", dir.resolve("jdk").toString(), "LANGUAGE", "de"));
+        assertEquals("C\n", result.output(), result.errors());
+    }
+
     @TestFactory
     Stream<DynamicTest> warnsOfNothingOnAnyInstalledJava() throws Exception {
         List<Path> homes = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"))));
