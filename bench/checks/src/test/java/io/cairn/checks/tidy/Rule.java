@@ -51,6 +51,21 @@ enum Rule {
                 : List.of();
     }),
 
+    NO_SYSTEM_ERROR_TEXTS("the C library translates these texts; ask SystemError", (source, rule) -> {
+        // A text may be printed, but neither compared nor kept in a constant.
+        Pattern compared = Pattern.compile("(\\.(contains|endsWith|startsWith|equals|indexOf|lastIndexOf|matches|compile)"
+                + "\\(|\\bcase |\\bString \\w+ = )\"[^\"]*(No space left|Input/output error|No such file|Invalid argument"
+                + "|Disk quota|Permission denied|Operation not permitted|Read-only file system|Too many open files"
+                + "|File too large|Is a directory|Not a directory|Address already in use|Cannot assign requested"
+                + "|Cannot allocate memory|Connection re(set|fused)|Connection timed out|Broken pipe)");
+        return source.isMain() ? rule.linesWith(source, compared) : List.of();
+    }),
+
+    NO_OPTIONS_FROM_ROCKSDB("RocksDB's Java code fails on a decimal comma; see FractionalOptions", (source, rule) -> {
+        Pattern call = Pattern.compile("\\.getOptions\\(\\w|\\b(db|open)\\.get(DB)?Options\\(\\)");
+        return source.isMain() && source.path().startsWith("engine/") ? rule.linesWith(source, call) : List.of();
+    }),
+
     NO_SILENT_SKIPS("a skipped test says why", (source, rule) -> {
         return rule.linesWith(source, Pattern.compile("^\\s*@" + "Disabled\\s*$"));
     }),

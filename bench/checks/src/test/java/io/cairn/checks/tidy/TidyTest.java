@@ -87,6 +87,17 @@ class TidyTest {
     }
 
     @Test
+    void catchesDependenceOnTheLocale() {
+        String path = "engine/src/main/java/Store.java";
+        Rule texts = Rule.NO_SYSTEM_ERROR_TEXTS;
+        assertBroken(texts, Source.of(path, "return message.contains(\"Input/output error\");"));
+        assertBroken(texts, Source.of(path, "static final String NO_SPACE = \"No space left on device\";"));
+        assertKept(texts, Source.of(path, "return \"Permission denied\";"));
+        assertBroken(Rule.NO_OPTIONS_FROM_ROCKSDB, Source.of(path, "db.getOptions(handle).maxCompactionBytes();"));
+        assertKept(Rule.NO_OPTIONS_FROM_ROCKSDB, Source.of(path, "descriptor.getOptions();"));
+    }
+
+    @Test
     void catchesPackageInfoWithoutComment() {
         String path = "wal/src/main/java/io/cairn/wal/package-info.java";
         assertBroken(Rule.PACKAGE_INFO_SAYS_WHAT, Source.of(path, "@NullMarked", "package io.cairn.wal;"));
