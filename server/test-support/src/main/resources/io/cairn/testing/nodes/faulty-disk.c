@@ -1,0 +1,108 @@
+/*
+ * A preloaded library that makes the files below $FAULTY_DIRECTORY behave like those of a faulty volume. The first byte
+ * of the file $FAULTY_STATE selects the fault, and can change at any time. The second one counts down the syncs that
+ * still complete before the others hang. The process reads its boot ID from the file $FAULTY_BOOT_ID, so that a test can
+ * simulate a reboot. See FaultyDisk.java.
+ */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <dlfcn.h>
+#include <sys/mman.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+/* In the order of FaultyDisk.State. */
+enum { GOOD, HUNG, SYNCS_HUNG, FAILING, FULL, NEARLY_FULL };
+
+static volatile char *state;
+static const char *directory, *boot_id;
+
+__attribute__((constructor)) static void start(void) {
+    directory = getenv("FAULTY_DIRECTORY");
+    boot_id = getenv("FAULTY_BOOT_ID");
+    void *mapped = mmap(NULL, 2, PROT_READ | PROT_WRITE, MAP_SHARED, openat(AT_FDCWD, getenv("FAULTY_STATE"), O_RDWR), 0);
+    if (!directory || !boot_id || mapped == MAP_FAILED) {
+        perror("faulty-disk");
+        _exit(99);
+    }
+    state = mapped;
+    unsetenv("LD_PRELOAD"); /* for child processes */
+}
+
+static int is_affected(const char *path) {
+    return state && *state != GOOD && strncmp(path, directory, strlen(directory)) == 0;
+}
+
+/* Blocks while the volume hangs. Returns 0, with errno set, if the call must fail. */
+static int admit(int fd, int is_sync) {
+    if (!state || *state == GOOD) return 1;
+    char link[64], path[PATH_MAX];
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    ssize_t length = readlink(link, path, sizeof path - 1);
+    path[length > 0 ? length : 0] = 0;
+    if (!is_affected(path)) return 1;
+    for (char left; is_sync && (left = state[1]) > 0;) {
+        if (__sync_bool_compare_and_swap(state + 1, left, left - 1)) return 1;
+    }
+    char now;
+    while ((now = *state) == HUNG || (now == SYNCS_HUNG && is_sync)) usleep(10000);
+    if (now != FAILING && (now != FULL || is_sync)) return 1;
+    errno = now == FAILING ? EIO : ENOSPC;
+    return 0;
+}
+
+ssize_t write(int fd, const void *bytes, size_t count) {
+    return admit(fd, 0) ? syscall(SYS_write, fd, bytes, count) : -1;
+}
+
+ssize_t writev(int fd, const struct iovec *parts, int count) {
+    return admit(fd, 0) ? syscall(SYS_writev, fd, parts, count) : -1;
+}
+
+ssize_t pwrite64(int fd, const void *bytes, size_t count, off64_t offset) {
+    return admit(fd, 0) ? syscall(SYS_pwrite64, fd, bytes, count, offset) : -1;
+}
+
+ssize_t pwrite(int fd, const void *bytes, size_t count, off_t offset) {
+    return pwrite64(fd, bytes, count, offset);
+}
+
+int fsync(int fd) {
+    return admit(fd, 1) ? syscall(SYS_fsync, fd) : -1;
+}
+
+int fdatasync(int fd) {
+    return admit(fd, 1) ? syscall(SYS_fdatasync, fd) : -1;
+}
+
+int statvfs64(const char *path, struct statvfs64 *volume) {
+    int (*real)(const char *, struct statvfs64 *) = dlsym(RTLD_NEXT, "statvfs64");
+    int result = real(path, volume);
+    if (result == 0 && is_affected(path) && *state >= FULL) {
+        volume->f_bavail = volume->f_bfree = *state == FULL ? 0 : (16 << 20) / volume->f_frsize;
+    }
+    return result;
+}
+
+/* The two structures are the same on 64-bit systems. */
+int statvfs(const char *path, struct statvfs *volume) {
+    return statvfs64(path, (struct statvfs64 *) volume);
+}
+
+int open(const char *path, int flags, ...) {
+    va_list rest;
+    va_start(rest, flags);
+    mode_t mode = (flags & O_CREAT) || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(rest, mode_t) : 0;
+    va_end(rest);
+    return openat(AT_FDCWD, boot_id && strcmp(path, "/proc/sys/kernel/random/boot_id") == 0 ? boot_id : path, flags, mode);
+}
+
+int open64(const char *path, int flags, ...) __attribute__((alias("open")));
