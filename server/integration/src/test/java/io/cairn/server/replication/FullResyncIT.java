@@ -1,35 +1,38 @@
 package io.cairn.server.replication;
 
+import static io.cairn.testing.nodes.Program.IN_PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.MeteredProxy;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests how a full resync in chunks treats the primary's clients, and the guarantee of synchronous replication. */
 @Tag("smoke")
 class FullResyncIT {
     private static final int KEYS = 300;
 
-    @TempDir
-    private Path path;
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
-    private RestartableNode node(String name, int acks, String... more) throws IOException {
-        return new RestartableNode(path.resolve(name), acks, more);
+    private Node node(int acks, String... directives) throws IOException {
+        return testbed.add(IN_PROCESS, Presets.patient(acks, directives));
     }
 
     /** Writes 3 MB that do not compress. */
-    private static void fill(RestartableNode primary) throws IOException {
+    private static void fill(Node primary) throws IOException {
         Random random = new Random(1);
         try (RespClient client = new RespClient(primary.port())) {
             for (int i = 0; i < KEYS; i++) {
@@ -41,7 +44,7 @@ class FullResyncIT {
     }
 
     /** A read inserts into a cache only after a miss. */
-    private static long cacheMisses(RestartableNode node) throws IOException {
+    private static long cacheMisses(Node node) throws IOException {
         String info = node.text("INFO", "everything");
         return Long.parseLong(Await.field(info, "rows_block_cache_misses"))
                 + Long.parseLong(Await.field(info, "rows_row_cache_misses"));
@@ -69,33 +72,32 @@ class FullResyncIT {
 
     @Test
     void honoursTheRateLimitAndLeavesTheCachesAlone() throws IOException {
-        try (RestartableNode primary = node("primary", 0).start();
-                RestartableNode replica = node("replica", 0)) {
-            fill(primary);
-            primary.call("SAVE"); // flushes, which reads from the store
-            long misses = cacheMisses(primary);
-            // At this rate the first chunk of keys uses up the next four minutes.
-            assertEquals("OK", primary.call("CONFIG", "SET", "repl-full-sync-max-bytes-per-second", "1000"));
-            replica.startAsReplicaOf(primary);
-            replica.awaitInfo("master_sync_perc:9.00"); // 27 of the keys
-            primary.awaitInfo("state=send_bulk", "sync_perc=9.");
-            assertTrue(Long.parseLong(replica.field("master_sync_seconds_left")) >= 0, replica.info());
-            assertTrue(primary.info().matches("(?s).*sync_seconds_left=[0-9].*"), primary.info());
+        Node primary = node(0).start();
+        Node replica = node(0);
+        fill(primary);
+        primary.call("SAVE"); // flushes, which reads from the store
+        long misses = cacheMisses(primary);
+        // At this rate the first chunk of keys uses up the next four minutes.
+        assertEquals("OK", primary.call("CONFIG", "SET", "repl-full-sync-max-bytes-per-second", "1000"));
+        replica.startAsReplicaOf(primary);
+        replica.awaitInfo("master_sync_perc:9.00"); // 27 of the keys
+        primary.awaitInfo("state=send_bulk", "sync_perc=9.");
+        assertTrue(Long.parseLong(replica.field("master_sync_seconds_left")) >= 0, replica.info());
+        assertTrue(primary.info().matches("(?s).*sync_seconds_left=[0-9].*"), primary.info());
 
-            assertEquals("OK", primary.call("CONFIG", "SET", "repl-full-sync-max-bytes-per-second", "0"));
-            Await.awaitInSync(primary::info, replica::info);
-            assertEquals((long) KEYS, replica.call("DBSIZE"));
-            primary.awaitInfo("state=online", "repl_log_pins:1");
-            assertFalse(primary.info().contains("sync_perc"), primary.info());
-            assertTrue(cacheMisses(primary) - misses < KEYS / 10, "only flushes read through the caches");
-        }
+        assertEquals("OK", primary.call("CONFIG", "SET", "repl-full-sync-max-bytes-per-second", "0"));
+        Await.awaitInSync(primary::info, replica::info);
+        assertEquals((long) KEYS, replica.call("DBSIZE"));
+        primary.awaitInfo("state=online", "repl_log_pins:1");
+        assertFalse(primary.info().contains("sync_perc"), primary.info());
+        assertTrue(cacheMisses(primary) - misses < KEYS / 10, "only flushes read through the caches");
     }
 
     @Test
     void aPromotionDeletesThePartialSnapshot() throws IOException {
-        try (RestartableNode primary = node("primary", 0).start();
-                RestartableNode replica = node("replica", 0).start();
-                MeteredProxy proxy = new MeteredProxy(primary.port())) {
+        Node primary = node(0).start();
+        Node replica = node(0).start();
+        try (MeteredProxy proxy = new MeteredProxy(primary.port())) {
             fill(primary);
             replica.call("REPLICAOF", "127.0.0.1", proxy.port());
             proxy.forward(1_000_000);
@@ -114,10 +116,10 @@ class FullResyncIT {
 
     @Test
     void aResumedReplicaCountsOnlyWithAllAcknowledgedWrites() throws IOException {
-        try (RestartableNode primary = node("primary", 1).start();
-                RestartableNode first = node("first", 1).startAsReplicaOf(primary);
-                RestartableNode second = node("second", 1);
-                MeteredProxy proxy = new MeteredProxy(primary.port())) {
+        Node primary = node(1).start();
+        Node first = node(1).startAsReplicaOf(primary);
+        Node second = node(1);
+        try (MeteredProxy proxy = new MeteredProxy(primary.port())) {
             primary.awaitCounting(1);
             fill(primary);
             second.start("--replicaof", "127.0.0.1", "" + proxy.port());

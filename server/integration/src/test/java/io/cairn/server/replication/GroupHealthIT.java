@@ -1,52 +1,39 @@
 package io.cairn.server.replication;
 
+import static io.cairn.testing.nodes.Program.IN_PROCESS;
 import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.MeteredProxy;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the health and the readiness of a primary and its replicas outside a cluster. */
 class GroupHealthIT {
-    private final List<RestartableNode> nodes = new ArrayList<>();
 
-    @TempDir
-    private Path path;
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
-    @AfterEach
-    void stop() throws IOException {
-        for (RestartableNode node : nodes) {
-            node.stop();
-        }
+    private Node node(int acks, String... directives) throws IOException {
+        return testbed.add(IN_PROCESS, Presets.patient(acks, directives));
     }
 
-    private RestartableNode node(int acks, String... directives) throws IOException {
-        RestartableNode node = new RestartableNode(path.resolve("node-" + nodes.size()), acks, directives);
-        nodes.add(node);
-        return node;
-    }
-
-    private static String health(RestartableNode node) throws IOException {
+    private static String health(Node node) throws IOException {
         return node.text("INFO", "health");
     }
 
-    private static void awaitHealth(RestartableNode node, String... texts) throws IOException {
-        String[] last = {""};
-        await(() -> List.of(texts) + " in " + last[0], () -> {
-            last[0] = health(node);
-            return List.of(texts).stream().allMatch(last[0]::contains);
-        });
+    private static void awaitHealth(Node node, String... texts) throws IOException {
+        node.awaitAll(List.of(texts), "INFO", "health");
     }
 
-    private static void awaitSurvival(RestartableNode primary) throws IOException {
+    private static void awaitSurvival(Node primary) throws IOException {
         await(
                 "no obstacle is reported",
                 () -> !primary.info().contains("failover_obstacle")
@@ -55,9 +42,9 @@ class GroupHealthIT {
 
     @Test
     void aReplicaIsReadyOnlyOnceItCounts() throws Exception {
-        RestartableNode primary = node(1).start();
+        Node primary = node(1).start();
         node(1).startAsReplicaOf(primary);
-        RestartableNode returning = node(1).startAsReplicaOf(primary);
+        Node returning = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(2);
         awaitHealth(returning, "ready:1");
         returning.stop();
@@ -75,18 +62,18 @@ class GroupHealthIT {
 
             proxy.forwardAll();
             awaitHealth(returning, "ready:1");
-            nodes.get(1).stop();
+            testbed.nodes().get(1).stop();
             assertEquals("OK", primary.call("SET", "key", "written with the ready replica"));
         }
     }
 
     @Test
     void replicasThatAreNotMeantToCountAreReady() throws Exception {
-        RestartableNode primary = node(1).start();
-        RestartableNode counting = node(1).startAsReplicaOf(primary);
-        RestartableNode asynchronous = node(0).start();
-        RestartableNode below = node(1).startAsReplicaOf(asynchronous);
-        for (RestartableNode replica : List.of(
+        Node primary = node(1).start();
+        Node counting = node(1).startAsReplicaOf(primary);
+        Node asynchronous = node(0).start();
+        Node below = node(1).startAsReplicaOf(asynchronous);
+        for (Node replica : List.of(
                 node(1, "--replica-priority", "0").startAsReplicaOf(primary),
                 node(0, "--engine", "memory", "--wal", "no").startAsReplicaOf(primary),
                 node(1).startAsReplicaOf(counting),
@@ -101,9 +88,9 @@ class GroupHealthIT {
 
     @Test
     void aReplicaWithAFullDiskIsNotReadyAndPutsTheGroupAtRisk() throws Exception {
-        RestartableNode primary = node(1).start();
-        RestartableNode sound = node(1).startAsReplicaOf(primary);
-        RestartableNode full = node(1).startAsReplicaOf(primary);
+        Node primary = node(1).start();
+        Node sound = node(1).startAsReplicaOf(primary);
+        Node full = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(2);
         awaitSurvival(primary);
 
@@ -120,12 +107,12 @@ class GroupHealthIT {
 
     @Test
     void aPrimaryThatASentinelMonitorsIsMeantToSurvive() throws Exception {
-        RestartableNode primary = node(0).start();
+        Node primary = node(0).start();
         awaitSurvival(primary);
         try (RespClient sentinel = new RespClient(primary.port())) {
             sentinel.call("SUBSCRIBE", "__sentinel__:hello");
             awaitHealth(primary, "code=failover_impossible", "no replica could succeed it");
-            RestartableNode replica = node(0).startAsReplicaOf(primary);
+            Node replica = node(0).startAsReplicaOf(primary);
             awaitSurvival(primary);
             replica.call("CONFIG", "SET", "replica-priority", 0);
             primary.awaitInfo("failover_obstacle:too_few_replicas");

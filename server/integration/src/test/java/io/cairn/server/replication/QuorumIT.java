@@ -1,5 +1,6 @@
 package io.cairn.server.replication;
 
+import static io.cairn.testing.nodes.Program.IN_PROCESS;
 import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,6 +11,9 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.server.differential.Peer;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
@@ -18,12 +22,10 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -31,29 +33,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 class QuorumIT {
     private static final Object NOREPLICAS = new RespClient.Failure("NOREPLICAS Not enough good replicas to write.");
 
-    private final List<RestartableNode> nodes = new ArrayList<>();
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
-    @TempDir
-    private Path path;
-
-    @AfterEach
-    void stop() throws IOException {
-        for (RestartableNode node : nodes) {
-            node.stop();
-        }
+    private Node node(int acks, String... directives) throws IOException {
+        return testbed.add(IN_PROCESS, Presets.patient(acks, directives));
     }
 
-    private RestartableNode node(int acks, String... directives) throws IOException {
-        RestartableNode node = new RestartableNode(path.resolve("node-" + nodes.size()), acks, directives);
-        nodes.add(node);
-        return node;
-    }
-
-    private static void write(RestartableNode primary, String value) throws IOException {
+    private static void write(Node primary, String value) throws IOException {
         assertEquals("OK", primary.call("SET", "key", value));
     }
 
-    private static void awaitValue(RestartableNode replica, String value) throws IOException {
+    private static void awaitValue(Node replica, String value) throws IOException {
         await(
                 "the replica has " + value,
                 () -> replica.call("GET", "key") instanceof byte[] bytes
@@ -62,11 +53,11 @@ class QuorumIT {
 
     @Test
     void countsOnlyDirectReplicasThatCanBePromoted() throws Exception {
-        RestartableNode primary = node(1).start();
-        RestartableNode passive = node(1, "--replica-priority", "0").startAsReplicaOf(primary);
+        Node primary = node(1).start();
+        Node passive = node(1, "--replica-priority", "0").startAsReplicaOf(primary);
         node(0, "--backup-follower", "yes").startAsReplicaOf(primary);
         node(0, "--engine", "memory", "--wal", "no").startAsReplicaOf(primary);
-        RestartableNode chained = node(1).startAsReplicaOf(passive);
+        Node chained = node(1).startAsReplicaOf(passive);
         try (Peer redis = Peer.startInstalled();
                 RespClient toRedis = new RespClient(redis.port())) {
             toRedis.succeed("REPLICAOF", "127.0.0.1", primary.port());
@@ -96,8 +87,8 @@ class QuorumIT {
 
     @Test
     void isSwitchedOnAndOffAtRunTime() throws Exception {
-        RestartableNode primary = node(0).start();
-        RestartableNode replica = node(0, "--appendfsync", "always").startAsReplicaOf(primary);
+        Node primary = node(0).start();
+        Node replica = node(0, "--appendfsync", "always").startAsReplicaOf(primary);
         write(primary, "1");
         awaitValue(replica, "1");
         assertFalse(Files.exists(primary.directory().resolve("quorum")));
@@ -119,8 +110,8 @@ class QuorumIT {
 
     @Test
     void primaryThatRestartsAfterATimeWithoutReplicasResumesItsGroup() throws Exception {
-        RestartableNode primary = node(1).start();
-        RestartableNode replica = node(1).startAsReplicaOf(primary);
+        Node primary = node(1).start();
+        Node replica = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(1);
         replica.stop();
         primary.call("CONFIG", "SET", "min-replicas-to-ack", "0");
@@ -135,9 +126,9 @@ class QuorumIT {
 
     @Test
     void promotedReplicaFetchesWhatOnlyTheOtherOneHas() throws Exception {
-        RestartableNode primary = node(1).start();
-        RestartableNode behind = node(1).startAsReplicaOf(primary);
-        RestartableNode ahead = node(1).startAsReplicaOf(primary);
+        Node primary = node(1).start();
+        Node behind = node(1).startAsReplicaOf(primary);
+        Node ahead = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(2);
         behind.awaitInfo("quorum_members:3");
         behind.stop();
@@ -161,9 +152,9 @@ class QuorumIT {
 
     @Test
     void stalledWritesOfStateFilesDuringAFetchAreAStorageFault() throws Exception {
-        RestartableNode primary = node(1).start();
-        RestartableNode behind = node(1).startAsReplicaOf(primary);
-        RestartableNode ahead = node(1).startAsReplicaOf(primary);
+        Node primary = node(1).start();
+        Node behind = node(1).startAsReplicaOf(primary);
+        Node ahead = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(2);
         behind.awaitInfo("quorum_members:3");
         behind.stop();
@@ -175,7 +166,9 @@ class QuorumIT {
         behind.observe(step -> {
             if (step == Step.BEFORE_CURRENT || step == Step.IDENTITY_LOGGED) {
                 try {
-                    await("the stall at " + step + " counts", () -> behind.giveWayMillis() > 0);
+                    await(
+                            "the stall at " + step + " counts",
+                            () -> behind.server().storageWatch().giveWayMillis() > 0);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
@@ -192,15 +185,15 @@ class QuorumIT {
 
     @Test
     void emptiedOrRestoredPrimaryRecoversFromItsReplica() throws Exception {
-        RestartableNode primary = node(1).start();
-        RestartableNode replica = node(1).startAsReplicaOf(primary);
+        Node primary = node(1).start();
+        Node replica = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(1);
         write(primary, "1");
-        Path backup = path.resolve("backup");
+        Path backup = testbed.directory().resolve("backup");
         LiveDirectory.copy(primary.directory(), backup);
         write(primary, "2");
 
-        for (Path directory : List.of(backup, path.resolve("empty"))) {
+        for (Path directory : List.of(backup, testbed.directory().resolve("empty"))) {
             primary.stop();
             primary.directory(directory);
             primary.start().awaitCounting(1);
@@ -213,12 +206,12 @@ class QuorumIT {
 
     @Test
     void replicaKeepsItsDataFromAnEmptiedPrimaryWithoutAQuorum() throws Exception {
-        RestartableNode primary = node(1).start();
-        RestartableNode replica = node(1).startAsReplicaOf(primary);
+        Node primary = node(1).start();
+        Node replica = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(1);
         write(primary, "1");
         primary.stop();
-        primary.directory(path.resolve("empty"));
+        primary.directory(testbed.directory().resolve("empty"));
         primary.start("--min-replicas-to-ack", "0");
         replica.awaitInfo("link_refused_reason:");
         awaitValue(replica, "1");
@@ -236,13 +229,13 @@ class QuorumIT {
 
     @Test
     void emptiedPrimaryRecoversAtAnotherAddressButAnUnrelatedOneDoesNot() throws Exception {
-        RestartableNode primary = node(1).start();
-        RestartableNode replica = node(1).startAsReplicaOf(primary);
+        Node primary = node(1).start();
+        Node replica = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(1);
         write(primary, "1");
         primary.stop();
 
-        RestartableNode unrelated = node(1).start("--min-replicas-to-ack", "0");
+        Node unrelated = node(1).start("--min-replicas-to-ack", "0");
         write(unrelated, "unrelated");
         unrelated.stop();
         replica.follow(unrelated.start());
@@ -252,7 +245,7 @@ class QuorumIT {
         unrelated.call("CONFIG", "SET", "min-replicas-to-ack", "0");
         assertEquals("unrelated", unrelated.text("GET", "key"));
 
-        RestartableNode elsewhere = node(1).start();
+        Node elsewhere = node(1).start();
         replica.follow(elsewhere);
         elsewhere.awaitCounting(1);
         assertEquals("1", elsewhere.text("GET", "key"));
@@ -260,9 +253,9 @@ class QuorumIT {
 
     @Test
     void outdatedConfigurationDoesNotOverruleTheGroup() throws Exception {
-        RestartableNode first = node(1).start();
-        RestartableNode second = node(1).startAsReplicaOf(first);
-        RestartableNode third = node(1).startAsReplicaOf(first);
+        Node first = node(1).start();
+        Node second = node(1).startAsReplicaOf(first);
+        Node third = node(1).startAsReplicaOf(first);
         first.awaitCounting(2);
         second.awaitInfo("quorum_members:3");
         first.stop();
@@ -285,9 +278,9 @@ class QuorumIT {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void overrideKeepsTheDataOfConnectedMembers(boolean lowersN) throws Exception {
-        RestartableNode primary = node(1).start();
-        RestartableNode connected = node(1).startAsReplicaOf(primary);
-        RestartableNode absent = node(1).startAsReplicaOf(primary);
+        Node primary = node(1).start();
+        Node connected = node(1).startAsReplicaOf(primary);
+        Node absent = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(2);
         assertTrue(primary.call("QUORUM", "FORCE") instanceof RespClient.Failure);
         String absentId = absent.field("repl_node_id");
@@ -297,7 +290,7 @@ class QuorumIT {
         assertTrue(primary.text("INFO", "health").contains("code=failover_impossible"));
 
         primary.stop();
-        primary.directory(path.resolve("empty"));
+        primary.directory(testbed.directory().resolve("empty"));
         primary.start().awaitInfo("quorum_state:electing", absentId, "quorum_holds_reads:1");
         assertTrue(primary.text("INFO", "health").contains("ready:0"));
         if (lowersN) {
@@ -315,9 +308,9 @@ class QuorumIT {
 
     @Test
     void replicaThatMissedTheSwitchFetchesInsteadOfFoundingAGroup() throws Exception {
-        RestartableNode primary = node(0).start();
-        RestartableNode current = node(1).startAsReplicaOf(primary);
-        RestartableNode away = node(1).startAsReplicaOf(primary);
+        Node primary = node(0).start();
+        Node current = node(1).startAsReplicaOf(primary);
+        Node away = node(1).startAsReplicaOf(primary);
         write(primary, "1");
         awaitValue(away, "1");
         away.stop();
@@ -335,12 +328,12 @@ class QuorumIT {
 
     @Test
     void cloneOfARunningReplicaJoinsAsANewNode() throws Exception {
-        RestartableNode primary = node(1).start();
-        RestartableNode original = node(1).startAsReplicaOf(primary);
+        Node primary = node(1).start();
+        Node original = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(1);
         write(primary, "1");
         String id = original.field("repl_node_id");
-        RestartableNode clone = node(1);
+        Node clone = node(1);
         LiveDirectory.copy(original.directory(), clone.directory());
         Files.delete(clone.directory().resolve("quorum.id")); // a block-level clone has the same inode
         Files.createLink(
@@ -368,17 +361,17 @@ class QuorumIT {
 
     @Test
     void replicaReportsPriorityZeroUntilItHasEverythingCommitted() throws Exception {
-        RestartableNode primary = node(1).start();
-        RestartableNode replica = node(1).startAsReplicaOf(primary);
+        Node primary = node(1).start();
+        Node replica = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(1);
-        Path backup = path.resolve("backup");
+        Path backup = testbed.directory().resolve("backup");
         LiveDirectory.copy(replica.directory(), backup);
         write(primary, "1");
         primary.stop();
         replica.stop();
         assertEquals("100", replica.startAsReplicaOf(primary).field("slave_priority"));
 
-        for (Path directory : List.of(path.resolve("empty"), backup)) {
+        for (Path directory : List.of(testbed.directory().resolve("empty"), backup)) {
             replica.stop();
             replica.directory(directory);
             assertEquals("0", replica.startAsReplicaOf(primary).field("slave_priority"));
@@ -393,8 +386,8 @@ class QuorumIT {
 
     @Test
     void failoverKeepsThePromiseAndANewReplicaReplacesADeadOne() throws Exception {
-        RestartableNode first = node(1).start();
-        RestartableNode second = node(1).startAsReplicaOf(first);
+        Node first = node(1).start();
+        Node second = node(1).startAsReplicaOf(first);
         first.awaitCounting(1);
         write(first, "1");
         assertEquals("OK", first.call("FAILOVER"));
@@ -415,14 +408,18 @@ class QuorumIT {
 
     @Test
     void primaryResumesAfterAnAbortedFailover() throws Exception {
-        RestartableNode primary = node(1).start();
-        RestartableNode target = node(1).startAsReplicaOf(primary);
+        Node primary = node(1).start();
+        Node target = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(1);
         write(primary, "1");
-        target.whileStalled(() -> {
-            primary.call("FAILOVER", "TO", "127.0.0.1", target.port(), "TIMEOUT", 1, "FORCE");
-            primary.awaitInfo("role:slave", "master_failover_state:failover-in-progress");
-            assertEquals("OK", primary.call("FAILOVER", "ABORT"));
+        target.server().context().exclusively(() -> {
+            try {
+                primary.call("FAILOVER", "TO", "127.0.0.1", target.port(), "TIMEOUT", 1, "FORCE");
+                primary.awaitInfo("role:slave", "master_failover_state:failover-in-progress");
+                assertEquals("OK", primary.call("FAILOVER", "ABORT"));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         });
         primary.awaitCounting(1);
         write(primary, "2");
@@ -432,9 +429,9 @@ class QuorumIT {
     /** This is the state after FAILOVER ABORT if the target had already taken over. */
     @Test
     void onlyOneOfTwoPrimariesAcknowledges() throws Exception {
-        RestartableNode first = node(1).start();
-        RestartableNode second = node(1).startAsReplicaOf(first);
-        RestartableNode third = node(1).startAsReplicaOf(first);
+        Node first = node(1).start();
+        Node second = node(1).startAsReplicaOf(first);
+        Node third = node(1).startAsReplicaOf(first);
         first.awaitCounting(2);
         second.awaitInfo("quorum_members:3");
         second.promote();
@@ -456,33 +453,32 @@ class QuorumIT {
     }
 
     /** Starts a primary that has lost its volume, and a new replica that reaches it before its former replicas do. */
-    private RestartableNode foundAnotherGroup(RestartableNode primary, List<RestartableNode> former)
-            throws IOException {
+    private Node foundAnotherGroup(Node primary, List<Node> former) throws IOException {
         primary.start();
-        for (RestartableNode replica : former) {
+        for (Node replica : former) {
             replica.startAsReplicaOf(primary);
         }
         primary.awaitCounting(2);
         write(primary, "former");
-        for (RestartableNode replica : former) {
+        for (Node replica : former) {
             awaitValue(replica, "former");
             replica.awaitInfo("quorum_members:3");
             replica.stop();
         }
         primary.stop();
-        primary.directory(path.resolve("empty"));
+        primary.directory(testbed.directory().resolve("empty"));
         primary.start();
-        RestartableNode added = node(1).startAsReplicaOf(primary);
+        Node added = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(1);
         return added;
     }
 
     @Test
     void groupWithoutWritesGivesWayToTheFormerReplicas() throws Exception {
-        RestartableNode primary = node(1);
-        List<RestartableNode> former = List.of(node(1), node(1));
-        RestartableNode added = foundAnotherGroup(primary, former);
-        for (RestartableNode replica : former) {
+        Node primary = node(1);
+        List<Node> former = List.of(node(1), node(1));
+        Node added = foundAnotherGroup(primary, former);
+        for (Node replica : former) {
             replica.startAsReplicaOf(primary);
         }
         primary.awaitCounting(3);
@@ -493,11 +489,11 @@ class QuorumIT {
     @ParameterizedTest
     @ValueSource(strings = {"former", "new"})
     void groupWithWritesStopsUntilTheOperatorChooses(String kept) throws Exception {
-        RestartableNode primary = node(1);
-        List<RestartableNode> former = List.of(node(1), node(1));
-        RestartableNode added = foundAnotherGroup(primary, former);
+        Node primary = node(1);
+        List<Node> former = List.of(node(1), node(1));
+        Node added = foundAnotherGroup(primary, former);
         write(primary, "new");
-        for (RestartableNode replica : former) {
+        for (Node replica : former) {
             replica.startAsReplicaOf(primary);
             primary.awaitInfo("quorum_state:disputed", "quorum_holds_reads:1", replica.field("repl_node_id"));
             assertEquals("former", replica.text("GET", "key"));
@@ -508,12 +504,12 @@ class QuorumIT {
         if (kept.equals("former")) {
             added.stop();
         }
-        for (RestartableNode node : kept.equals("former") ? List.of(primary) : former) {
+        for (Node node : kept.equals("former") ? List.of(primary) : former) {
             assertEquals("OK", node.call("QUORUM", "LEAVE"));
         }
         primary.awaitCounting(kept.equals("former") ? 2 : 3);
         assertEquals(kept, primary.text("GET", "key"));
-        for (RestartableNode replica : former) {
+        for (Node replica : former) {
             awaitValue(replica, kept);
         }
     }
