@@ -1,66 +1,64 @@
 package io.cairn.server.join;
 
-import static io.cairn.server.join.Nodes.call;
-import static io.cairn.server.join.Nodes.cluster;
+import static io.cairn.server.join.ClusterCommand.cluster;
+import static io.cairn.testing.nodes.Program.IN_PROCESS;
 import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.server.CommandRun;
-import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests single runs and the refusals of {@code cairn join} and {@code cairn cluster resize}; ChartIT has the rest. */
 class JoinIT {
-    private final Nodes nodes = new Nodes();
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     @TempDir
     Path directory;
 
-    @AfterEach
-    void stop() throws IOException {
-        nodes.close();
-    }
-
     @Test
     void createsAClusterAndChangesNothingWhenRepeated() throws IOException {
-        List<String> all = nodes.start(3, "--min-replicas-to-ack", "1");
-        Path layout = layout("\uFEFF# One shard\r\n\r\n" + String.join(" \t", all) + " \r\n");
-        for (String node : all) {
+        List<Node> all = testbed.startClusterNodes(3, "--min-replicas-to-ack", "1");
+        Path layout = layout("\uFEFF# One shard\r\n\r\n" + addresses(" \t", all) + " \r\n");
+        for (Node node : all) {
             assertEquals(node + " has joined\n", join(layout, node).exited(0).out());
         }
-        awaitText("counting_replicas:2", () -> call(all.get(0), "INFO", "replication"));
-        for (String node : all) {
+        awaitText("counting_replicas:2", () -> all.get(0).text("INFO", "replication"));
+        for (Node node : all) {
             String messages = join(layout, node).exited(0).messages();
             assertTrue(!messages.contains("assigned") && !messages.contains("is now"), messages);
         }
 
-        cluster("resize", all.subList(0, 2)).exited(1).assertOneLine(all.get(2), "a shard that has slots");
-        assertTrue(call(all.get(0), "CLUSTER", "INFO").contains("cluster_known_nodes:3"));
+        cluster("resize", all.subList(0, 2)).exited(1).assertOneLine(all.get(2).address(), "a shard that has slots");
+        assertTrue(all.get(0).text("CLUSTER", "INFO").contains("cluster_known_nodes:3"));
     }
 
     @Test
     void checksThatNoMemberIsLeftOut() throws IOException {
-        List<String> all = nodes.start(3, "--min-replicas-to-ack", "1");
+        List<Node> all = testbed.startClusterNodes(3, "--min-replicas-to-ack", "1");
         cluster("create", all).exited(0);
         CommandRun.of("check-members", all.get(0), all.get(1), all.get(2)).exited(0);
         String absent = "127.0.0.1:" + FreePort.find();
-        for (String listed : all.subList(0, 2)) {
+        for (Node listed : all.subList(0, 2)) {
             String out =
                     CommandRun.of("check-members", absent, listed).exited(3).out();
             assertTrue(out.contains("has 3 members, but only 2 nodes are listed"), out);
         }
         CommandRun.of("check-members", absent).exited(0).assertOneLine("not checked");
 
-        call(all.get(2), "CONFIG", "SET", "replica-priority", 0);
-        awaitText("quorum_members:2", () -> call(all.get(0), "INFO", "replication"));
+        all.get(2).text("CONFIG", "SET", "replica-priority", 0);
+        awaitText("quorum_members:2", () -> all.get(0).text("INFO", "replication"));
         CommandRun.of("check-members", all.get(0), all.get(1)).exited(0);
         String out =
                 CommandRun.of("check-members", all.get(0), all.get(2)).exited(3).out();
@@ -69,40 +67,44 @@ class JoinIT {
 
     @Test
     void neverMergesClusters() throws IOException {
-        List<String> all = nodes.start(2);
-        for (String node : all) {
+        List<Node> all = testbed.startClusterNodes(2);
+        for (Node node : all) {
             cluster("create", List.of(node)).exited(0);
-            call(node, "SET", "key", node);
+            node.text("SET", "key", node);
         }
-        join(layout(String.join(" ", all)), all.get(1)).exited(1).assertOneLine("belongs to another cluster");
+        join(layout(addresses(" ", all)), all.get(1)).exited(1).assertOneLine("belongs to another cluster");
         cluster("resize", all, "--shards", 2).exited(1).assertOneLine("belongs to another cluster");
-        for (String node : all) {
-            assertTrue(call(node, "CLUSTER", "INFO").contains("cluster_known_nodes:1"));
-            assertEquals(node, call(node, "GET", "key"));
+        for (Node node : all) {
+            assertTrue(node.text("CLUSTER", "INFO").contains("cluster_known_nodes:1"));
+            assertEquals(node.address(), node.text("GET", "key"));
         }
     }
 
     @Test
     void refusesBadInput() throws IOException {
-        String node = nodes.add(RunningServer.inMemory());
+        Node node = testbed.add(IN_PROCESS, "--engine", "memory", "--wal", "no").start();
         join(directory.resolve("absent"), node).exited(1).assertOneLine("absent");
         join(layout(""), node).exited(1).assertOneLine("does not list " + node);
         join(layout(node + " 127.0.0.1"), node).exited(1).assertOneLine("expected HOST:PORT");
         join(layout(node + "\n" + node), node).exited(1).assertOneLine("listed twice");
-        join(layout(node), node).exited(1).assertOneLine("is not a cluster node");
-        CommandRun.of("join", "--layout", layout(node), "--sentinel", node, node)
+        join(layout(node.address()), node).exited(1).assertOneLine("is not a cluster node");
+        CommandRun.of("join", "--layout", layout(node.address()), "--sentinel", node, node)
                 .exited(1)
                 .assertOneLine("check that it is a Sentinel");
-        CommandRun.of("join", "--layout", layout(node), "--sentinel", "127.0.0.1:" + FreePort.find(), node)
+        CommandRun.of("join", "--layout", layout(node.address()), "--sentinel", "127.0.0.1:" + FreePort.find(), node)
                 .exited(1)
                 .assertOneLine("has no min-replicas-to-ack");
+    }
+
+    private static String addresses(String separator, List<Node> nodes) {
+        return nodes.stream().map(Node::address).collect(Collectors.joining(separator));
     }
 
     private Path layout(String text) throws IOException {
         return Files.writeString(directory.resolve("layout"), text);
     }
 
-    private static CommandRun join(Path layout, String node) {
+    private static CommandRun join(Path layout, Node node) {
         return CommandRun.of("join", "--layout", layout, "--timeout", 180, node);
     }
 }

@@ -1,13 +1,17 @@
 package io.cairn.server.join;
 
-import static io.cairn.server.join.Nodes.call;
-import static io.cairn.server.join.Nodes.cluster;
+import static io.cairn.server.join.ClusterCommand.cluster;
+import static io.cairn.testing.nodes.Program.IN_PROCESS;
 import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeySlot;
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.NodeGroup;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
@@ -22,8 +26,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,15 +37,11 @@ class RestoredShardIT {
     private static final String LOW = "b"; // in slot 3300
     private static final String HIGH = "a"; // in slot 15495
 
-    private final Nodes nodes = new Nodes();
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     @TempDir
     Path directory;
-
-    @AfterEach
-    void stop() throws IOException {
-        nodes.close();
-    }
 
     /** Returns a backup in which the value of each key is its name. */
     private Path backup(String... keys) throws IOException {
@@ -57,15 +57,15 @@ class RestoredShardIT {
         return archive;
     }
 
-    private String restored(Path archive) throws IOException {
+    private Node restored(Path archive) throws IOException {
         Path data = Files.createTempDirectory(directory, "data");
         CommandRun.of("backup", "restore", archive, data).exited(0);
-        return nodes.start(1, "--min-replicas-to-ack", "1", "--dir", data.toString())
+        return testbed.startClusterNodes(1, "--min-replicas-to-ack", "1", "--dir", data.toString())
                 .get(0);
     }
 
-    private String empty() throws IOException {
-        return nodes.start(1, "--min-replicas-to-ack", "1").get(0);
+    private Node empty() throws IOException {
+        return testbed.startClusterNodes(1, "--min-replicas-to-ack", "1").get(0);
     }
 
     /** Writes a layout file, in which each %s stands for the next address. */
@@ -77,7 +77,7 @@ class RestoredShardIT {
         return Files.writeString(directory.resolve("layout"), text);
     }
 
-    private static CommandRun join(Path layout, String node, Object... options) {
+    private static CommandRun join(Path layout, Node node, Object... options) {
         return CommandRun.of(
                 Stream.concat(Stream.of("join", "--layout", layout, "--timeout", 180, node), Stream.of(options))
                         .toArray());
@@ -87,30 +87,30 @@ class RestoredShardIT {
         assertTrue(Stream.of(reasons).allMatch(run.exited(1).messages()::contains), run::toString);
     }
 
-    private static void assertUnchanged(List<String> all) throws IOException {
-        for (String node : all) {
-            String info = call(node, "CLUSTER", "INFO");
+    private static void assertUnchanged(List<Node> all) throws IOException {
+        for (Node node : all) {
+            String info = node.text("CLUSTER", "INFO");
             assertTrue(info.matches("(?s).*cluster_slots_assigned:[012]\r.*cluster_known_nodes:1\r.*"), info);
         }
     }
 
     @Test
     void joinFormsAShardAroundTheRestoredNode() throws IOException {
-        List<String> all = List.of(empty(), restored(backup(LOW, HIGH)), empty());
+        List<Node> all = List.of(empty(), restored(backup(LOW, HIGH)), empty());
         Path layout = layout("%s %s %s", all.toArray());
-        for (String node : all) {
+        for (Node node : all) {
             join(layout, node).exited(0);
         }
-        awaitText("counting_replicas:2", () -> call(all.get(1), "INFO", "replication"));
+        awaitText("counting_replicas:2", () -> all.get(1).text("INFO", "replication"));
         assertEquals(
                 "slots 0-16383: primary %2$s, replicas %1$s %3$s\n".formatted(all.toArray()),
                 cluster("create", all).exited(0).out());
-        assertEquals("OK", call(all.get(1), "SET", "new", "value"));
+        assertEquals("OK", all.get(1).text("SET", "new", "value"));
 
-        nodes.promote(all.get(2));
-        awaitText("quorum_state:ok", () -> call(all.get(2), "INFO", "replication"));
+        new Cluster(new NodeGroup(all)).failOver(all.get(2));
+        awaitText("quorum_state:ok", () -> all.get(2).text("INFO", "replication"));
         for (String key : List.of(LOW, HIGH)) {
-            assertEquals(key, call(all.get(2), "GET", key));
+            assertEquals(key, all.get(2).text("GET", key));
         }
     }
 
@@ -120,26 +120,26 @@ class RestoredShardIT {
         for (int i = 0; keys.size() < KeySlot.COUNT; i++) {
             keys.putIfAbsent(KeySlot.of(("k" + i).getBytes(StandardCharsets.US_ASCII)), "k" + i);
         }
-        List<String> all = List.of(restored(backup(keys.values().toArray(String[]::new))), empty());
-        List<String> overlapping = List.of(all.get(0), restored(backup(LOW)));
+        List<Node> all = List.of(restored(backup(keys.values().toArray(String[]::new))), empty());
+        List<Node> overlapping = List.of(all.get(0), restored(backup(LOW)));
         refuses(cluster("create", overlapping, "--shards", 2), "overlap (count: 1, first: 3300)");
         refuses(join(layout("%s %s\n%s", all.get(0), all.get(1), overlapping.get(1)), all.get(1)), "overlap");
 
         cluster("create", all).exited(0);
-        awaitText("keys=16384,", () -> call(all.get(1), "INFO", "keyspace"));
+        awaitText("keys=16384,", () -> all.get(1).text("INFO", "keyspace"));
     }
 
     @Test
     void createsSeveralShardsOnlyIfNoBackupIsMissing() throws IOException {
         // The order differs from that of the slots, and the last backup has no keys.
-        List<String> all = new ArrayList<>();
-        for (String first : List.of(restored(backup(HIGH)), empty(), restored(backup(LOW)), restored(backup()))) {
+        List<Node> all = new ArrayList<>();
+        for (Node first : List.of(restored(backup(HIGH)), empty(), restored(backup(LOW)), restored(backup()))) {
             all.addAll(List.of(first, empty()));
         }
-        String missing = all.get(2);
+        Node missing = all.get(2);
         refuses(cluster("create", all, "--shards", 4), "no backup", "--empty-shard " + missing);
         Path layout = layout("%s %s\n".repeat(4), all.toArray());
-        for (String node : all.subList(0, 2)) {
+        for (Node node : all.subList(0, 2)) {
             refuses(join(layout, node), "--empty-shard " + missing);
         }
         refuses(join(layout, all.get(0), "--empty-shard", all.get(4)), "--empty-shard " + missing);
@@ -156,14 +156,14 @@ class RestoredShardIT {
                 cluster("create", all, "--shards", 4, "--empty-shard", missing)
                         .exited(0)
                         .out());
-        assertEquals(HIGH, call(all.get(0), "GET", HIGH));
-        assertEquals(LOW, call(all.get(4), "GET", LOW));
+        assertEquals(HIGH, all.get(0).text("GET", HIGH));
+        assertEquals(LOW, all.get(4).text("GET", LOW));
     }
 
     @Test
     void refusesOverlappingSlotsAndTwoBackupsInAShard() throws IOException {
-        List<String> all = List.of(restored(backup(LOW, HIGH)), restored(backup(HIGH)));
-        refuses(cluster("create", all, "--shards", 2), all.get(1), "overlap (count: 1, first: 15495)");
+        List<Node> all = List.of(restored(backup(LOW, HIGH)), restored(backup(HIGH)));
+        refuses(cluster("create", all, "--shards", 2), all.get(1).address(), "overlap (count: 1, first: 15495)");
         refuses(join(layout("%s\n%s", all.toArray()), all.get(0)), "overlap");
         refuses(cluster("create", all), "are in one shard");
         refuses(join(layout("%s %s", all.toArray()), all.get(0)), "are in one shard");
@@ -180,10 +180,10 @@ class RestoredShardIT {
         Path data = directory.resolve("data");
         String self = "127.0.0.1:" + FreePort.find();
         String absent = "127.0.0.1:" + FreePort.find();
-        String fresh = empty();
-        String other = empty();
-        String filled = restored(archive);
-        List<String> formed = List.of(empty(), empty());
+        Node fresh = empty();
+        Node other = empty();
+        Node filled = restored(archive);
+        List<Node> formed = List.of(empty(), empty());
         cluster("create", formed).exited(0);
 
         Map<String, String> objections = Map.of(
@@ -223,16 +223,16 @@ class RestoredShardIT {
     @ParameterizedTest
     @ValueSource(strings = {"0", "1"})
     void aSeededReplicaTakesNoSlotsAndJoinsWithAPartialResync(String acks) throws IOException {
-        List<String> all = new ArrayList<>(nodes.start(2, "--min-replicas-to-ack", acks));
+        List<Node> all = new ArrayList<>(testbed.startClusterNodes(2, "--min-replicas-to-ack", acks));
         cluster("create", all).exited(0);
-        String primary = all.get(0);
-        call(primary, "DEBUG", "SET-ACTIVE-EXPIRE", 0);
-        call(primary, "SET", LOW, "old");
-        call(primary, "SET", HIGH, "expired", "PX", 1);
-        CommandRun.of("backup", "take", directory.resolve("127"), "-p", Nodes.port(primary))
+        Node primary = all.get(0);
+        primary.text("DEBUG", "SET-ACTIVE-EXPIRE", 0);
+        primary.text("SET", LOW, "old");
+        primary.text("SET", HIGH, "expired", "PX", 1);
+        CommandRun.of("backup", "take", directory.resolve("127"), "-p", primary.port())
                 .exited(0);
-        call(primary, "SET", LOW, "new");
-        String fullResyncs = Await.field(call(primary, "INFO", "stats"), "sync_full");
+        primary.text("SET", LOW, "new");
+        String fullResyncs = Await.field(primary.text("INFO", "stats"), "sync_full");
 
         Path data = directory.resolve("data");
         String self = "127.0.0.1:" + FreePort.find();
@@ -245,10 +245,10 @@ class RestoredShardIT {
         assertTrue(seedReplica(directory.resolve("{primary}"), data, layout, self)
                 .out()
                 .contains("is a data directory already"));
-        String node = nodes.start(1, "--min-replicas-to-ack", acks, "--dir", data.toString())
+        Node node = testbed.startClusterNodes(1, "--min-replicas-to-ack", acks, "--dir", data.toString())
                 .get(0);
-        assertTrue(call(node, "INFO").contains("repl_standby:1"));
-        try (RespClient client = new RespClient(Nodes.port(node))) {
+        assertTrue(node.text("INFO").contains("repl_standby:1"));
+        try (RespClient client = new RespClient(node.port())) {
             assertTrue(client.text("CLUSTER", "INFO").contains("cluster_slots_assigned:0"));
             String refusal = String.valueOf(client.call("CLUSTER", "ADDSLOTS", 1));
             assertTrue(refusal.contains("restored as a replica"), refusal);
@@ -257,13 +257,13 @@ class RestoredShardIT {
 
         all.add(node);
         join(layout("%s %s %s", all.toArray()), node).exited(0);
-        Await.awaitInSync(() -> call(primary, "INFO", "replication"), () -> call(node, "INFO", "replication"));
-        assertEquals(fullResyncs, Await.field(call(primary, "INFO", "stats"), "sync_full"));
+        Await.awaitInSync(() -> primary.text("INFO", "replication"), () -> node.text("INFO", "replication"));
+        assertEquals(fullResyncs, Await.field(primary.text("INFO", "stats"), "sync_full"));
         if (acks.equals("1")) {
-            awaitText("quorum_members:3", () -> call(primary, "INFO", "replication"));
+            awaitText("quorum_members:3", () -> primary.text("INFO", "replication"));
         }
-        nodes.promote(node);
-        assertEquals("new", call(node, "GET", LOW));
+        new Cluster(new NodeGroup(all)).failOver(node);
+        assertEquals("new", node.text("GET", LOW));
         assertFalse(Files.exists(data.resolve("gen-000001/standby")));
     }
 
@@ -271,20 +271,19 @@ class RestoredShardIT {
     void aResetEmptiesANodeThatWasRestoredAsAReplica() throws IOException {
         Path data = directory.resolve("data");
         CommandRun.of("backup", "restore", backup(LOW), data, "--as-replica").exited(0);
-        String node = nodes.start(1, "--dir", data.toString()).get(0);
-        call(node, "CLUSTER", "RESET");
-        Await.await(
-                "the keys are deleted", () -> !call(node, "INFO", "keyspace").contains("db0"));
-        try (RespClient client = new RespClient(Nodes.port(node))) {
+        Node node = testbed.startClusterNodes(1, "--dir", data.toString()).get(0);
+        node.text("CLUSTER", "RESET");
+        Await.await("the keys are deleted", () -> !node.text("INFO", "keyspace").contains("db0"));
+        try (RespClient client = new RespClient(node.port())) {
             awaitText("OK", () -> String.valueOf(client.call("CLUSTER", "ADDSLOTS", 1)));
         }
     }
 
     @Test
     void aReplicaThatCannotBeSeededStartsEmpty() throws IOException {
-        List<String> formed = List.of(empty(), empty());
+        List<Node> formed = List.of(empty(), empty());
         cluster("create", formed).exited(0);
-        call(formed.get(0), "SET", LOW, "value");
+        formed.get(0).text("SET", LOW, "value");
         Path archive = backup(LOW);
         try (Stream<Path> files = Files.list(archive.resolve("rows"))) {
             Path unreadable = files.findFirst().orElseThrow();
@@ -293,9 +292,9 @@ class RestoredShardIT {
         }
         Path data = directory.resolve("data");
         String self = "127.0.0.1:" + FreePort.find();
-        Map<String, String> reasons =
+        Map<Node, String> reasons =
                 Map.of(formed.get(0), "will start with a full resync", formed.get(1), "no running primary");
-        for (Map.Entry<String, String> reason : reasons.entrySet()) {
+        for (Map.Entry<Node, String> reason : reasons.entrySet()) {
             // A stalled primary counts as absent, so the attempt may have to be repeated.
             awaitText(reason.getValue(), () -> {
                 CommandRun.of("backup", "restore", archive, data, "--as-replica")
@@ -313,18 +312,17 @@ class RestoredShardIT {
     /** The Sentinels may still name the new node as the primary, and it must not start with outdated data then. */
     @Test
     void doesNotSeedFromAMemberThatHasWonNoElection() throws IOException {
-        RunningServer server = RunningServer.start("--min-replicas-to-ack", "1", "--repl-diskless-sync-delay", "0");
-        String primary = nodes.add(server);
-        String[] replica = {"--min-replicas-to-ack", "1", "--replicaof", "127.0.0.1 " + server.port()};
-        nodes.add(RunningServer.start(replica));
-        String member = nodes.add(RunningServer.start(replica));
+        NodeGroup group = testbed.add(3, IN_PROCESS, "--min-replicas-to-ack", "1");
+        Node primary = group.get(0).start("--repl-diskless-sync-delay", "0");
+        group.get(1).startAsReplicaOf(primary);
+        Node member = group.get(2).startAsReplicaOf(primary);
         for (String field : List.of("counting_replicas:2", "quorum_members:3", "quorum_changing:0")) {
-            awaitText(field, () -> call(primary, "INFO", "replication"));
+            awaitText(field, () -> primary.text("INFO", "replication"));
         }
-        call(primary, "SET", LOW, "value");
-        Await.awaitInSync(() -> call(primary, "INFO", "replication"), () -> call(member, "INFO", "replication"));
-        call(member, "REPLICAOF", "NO", "ONE");
-        awaitText("quorum_state:electing", () -> call(member, "INFO", "replication"));
+        primary.text("SET", LOW, "value");
+        Await.awaitInSync(() -> primary.text("INFO", "replication"), () -> member.text("INFO", "replication"));
+        member.text("REPLICAOF", "NO", "ONE");
+        awaitText("quorum_state:electing", () -> member.text("INFO", "replication"));
 
         String self = "127.0.0.1:" + FreePort.find();
         CommandRun run = seedReplica(backup(LOW), directory.resolve("data"), layout("%s %s", self, member), self);
@@ -333,10 +331,9 @@ class RestoredShardIT {
 
     @Test
     void doesNotSeedNextToAGroupWithoutKeys() throws IOException {
-        RunningServer primary = RunningServer.start("--min-replicas-to-ack", "1");
-        String peer = nodes.add(primary);
-        nodes.add(RunningServer.start("--replicaof", "127.0.0.1 " + primary.port()));
-        awaitText("counting_replicas:1", () -> call(peer, "INFO", "replication"));
+        Node peer = testbed.add(IN_PROCESS, "--min-replicas-to-ack", "1").start();
+        testbed.add(IN_PROCESS).startAsReplicaOf(peer);
+        awaitText("counting_replicas:1", () -> peer.text("INFO", "replication"));
         String self = "127.0.0.1:" + FreePort.find();
         assertEquals(
                 "not restoring: " + peer + " belongs to a group or a cluster\n",

@@ -6,9 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.KeySlot;
-import io.cairn.server.cluster.moves.TwoNodes;
 import io.cairn.server.replication.CapabilityFilter;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
@@ -25,6 +26,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,6 +47,9 @@ class DataTypeContractIT {
     private static final List<Key> KEYS = Arrays.stream(ValueType.values())
             .flatMap(type -> Stream.of(new Key(type, SMALL), new Key(type, LARGE)))
             .toList();
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     @TempDir
     private Path path;
@@ -269,33 +274,33 @@ class DataTypeContractIT {
 
     @Test
     void isMigratedInChunks() throws IOException {
-        try (TwoNodes nodes = TwoNodes.start();
-                RespClient source = new RespClient(nodes.source().port());
-                RespClient copy = new RespClient(nodes.target().port())) {
+        Cluster nodes = Cluster.create(testbed.startClusterNodes(2), 2);
+        try (RespClient source = nodes.node(0).connect();
+                RespClient copy = nodes.node(1).connect()) {
             fill(source);
             Map<String, String> expected = read(source);
-            String target = TwoNodes.id(nodes.target());
-            copy.succeed("CLUSTER", "SETSLOT", SLOT, "IMPORTING", TwoNodes.id(nodes.source()));
+            String target = nodes.id(1);
+            copy.succeed("CLUSTER", "SETSLOT", SLOT, "IMPORTING", nodes.id(0));
             source.succeed("CLUSTER", "SETSLOT", SLOT, "MIGRATING", target);
-            migrate(source, nodes.target(), copy);
+            migrate(source, nodes.node(1).server(), copy);
             copy.succeed("CLUSTER", "SETSLOT", SLOT, "NODE", target);
             String calls = Await.field(copy.text("INFO", "commandstats"), "cmdstat_rename-asking");
             assertTrue(calls.startsWith("calls=" + ValueType.values().length + ","), calls);
             assertMigrated(expected, copy);
-            assertSound(nodes.target(), copy, nodes.target().directory());
+            assertSound(nodes.node(1).server(), copy, nodes.node(1).directory());
         }
     }
 
     @Test
     void movesWithItsSlot() throws IOException {
-        try (TwoNodes nodes = TwoNodes.start();
-                RespClient source = new RespClient(nodes.source().port());
-                RespClient copy = new RespClient(nodes.target().port())) {
+        Cluster nodes = Cluster.create(testbed.startClusterNodes(2), 2);
+        try (RespClient source = nodes.node(0).connect();
+                RespClient copy = nodes.node(1).connect()) {
             fill(source);
             Map<String, String> expected = read(source);
-            nodes.move(SLOT, SLOT);
+            nodes.migrate(nodes.node(0), nodes.node(1), SLOT, SLOT);
             assertHolds(expected, copy, "");
-            assertSound(nodes.target(), copy, nodes.target().directory());
+            assertSound(nodes.node(1).server(), copy, nodes.node(1).directory());
         }
     }
 }

@@ -4,8 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeySlot;
-import io.cairn.server.cluster.moves.TwoNodes;
 import io.cairn.testing.Latin1;
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
@@ -14,12 +15,16 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Moves filters that are larger than the heap, and filters that grow while they are moved. */
 final class LargeBloomIT {
     private static final String KEY = "{b}filter";
     private static final int SLOT = KeySlot.of(Latin1.bytes(KEY));
     private static final int ITEMS = 2000;
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     /** Creates a filter of 1.38 GB. */
     private static void fill(RespClient client) throws IOException {
@@ -59,11 +64,11 @@ final class LargeBloomIT {
 
     @Test
     void billionItemsMoveWithTheirSlot() throws IOException {
-        try (TwoNodes nodes = TwoNodes.start();
-                RespClient source = new RespClient(nodes.source().port());
-                RespClient copy = new RespClient(nodes.target().port())) {
+        Cluster nodes = Cluster.create(testbed.startClusterNodes(2), 2);
+        try (RespClient source = nodes.node(0).connect();
+                RespClient copy = nodes.node(1).connect()) {
             fill(source);
-            nodes.move(SLOT, SLOT);
+            nodes.migrate(nodes.node(0), nodes.node(1), SLOT, SLOT);
             assertHolds(copy);
         }
     }

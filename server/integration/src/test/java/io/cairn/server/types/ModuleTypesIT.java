@@ -14,11 +14,12 @@ import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.StateKeys;
-import io.cairn.server.cluster.moves.TwoNodes;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Modules;
 import io.cairn.server.replication.CapabilityFilter;
 import io.cairn.testing.Latin1;
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
@@ -39,6 +40,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -54,6 +56,9 @@ final class ModuleTypesIT {
     private static final String CAPABILITY = "types:";
     private static final String KEY = "{b}key";
     private static final String UNSUPPORTED = "does not support the type " + TYPE.typeName();
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     @TempDir
     private Path path;
@@ -278,19 +283,21 @@ final class ModuleTypesIT {
 
     @Test
     void refusesASlotImportWhileAReplicaLacksTheType() throws IOException {
-        try (TwoNodes nodes = TwoNodes.start();
-                RespClient source = new RespClient(nodes.source().port());
-                RawClient earlier = nodes.target().connect()) {
+        Cluster nodes = Cluster.create(testbed.startClusterNodes(2), 2);
+        try (RespClient source = nodes.node(0).connect();
+                RawClient earlier = nodes.node(1).server().connect()) {
             earlier.call("REPLCONF", "capa", "eof", "capa", "former-ids");
             earlier.send(RawClient.request("PSYNC", "?", "-1"));
             Await.await(
                     "the replica is connected",
-                    () -> nodes.target().context().admission().refusal(TYPE) != null);
+                    () -> nodes.node(1).server().context().admission().refusal(TYPE) != null);
             source.succeed(creation(TYPE, KEY));
             int slot = KeySlot.of(Latin1.bytes(KEY));
-            assertContains("state, failed", assertThrows(AssertionError.class, () -> nodes.move(slot, slot)));
+            assertContains(
+                    "state, failed",
+                    assertThrows(AssertionError.class, () -> nodes.migrate(nodes.node(0), nodes.node(1), slot, slot)));
             assertEquals(TYPE.typeName(), source.text("TYPE", KEY));
-            assertEquals(1, format(nodes.target()));
+            assertEquals(1, format(nodes.node(1).directory()));
         }
     }
 

@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.server.cluster.Topology;
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.server.DiskCache;
 import io.cairn.testing.server.FixedCluster;
 import io.cairn.testing.server.RunningServer;
@@ -16,12 +18,16 @@ import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that the size moves with a slot, and that each node evicts from all of its slots. */
 final class MaxDiskInClusterIT {
     private static final int SLOT_OF_B = 3300;
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     @ParameterizedTest
     @ValueSource(strings = {"allkeys-lru", "noeviction"})
@@ -53,9 +59,9 @@ final class MaxDiskInClusterIT {
 
     @Test
     void theSizeMovesWithASlot() throws IOException {
-        try (TwoNodes nodes = TwoNodes.start();
-                DiskCache source = new DiskCache(nodes.source().port());
-                DiskCache target = new DiskCache(nodes.target().port())) {
+        Cluster nodes = Cluster.create(testbed.startClusterNodes(2), 2);
+        try (DiskCache source = new DiskCache(nodes.node(0).port());
+                DiskCache target = new DiskCache(nodes.node(1).port())) {
             for (DiskCache cache : List.of(source, target)) {
                 cache.set("maxmemory-policy", "allkeys-lru");
                 cache.set("maxdisk", LIMIT);
@@ -67,7 +73,7 @@ final class MaxDiskInClusterIT {
             for (int i = 0; i < 600; i++) {
                 source.client().succeed("ZADD", "{b}set", i, "member" + i);
             }
-            nodes.move(SLOT_OF_B, SLOT_OF_B);
+            nodes.migrate(nodes.node(0), nodes.node(1), SLOT_OF_B, SLOT_OF_B);
             await("the source has only its own keys", () -> source.awaitSize() == staying);
             assertEquals(target.awaitSize(), target.recount());
             assertEquals(0, source.number("evicted_keys") + target.number("evicted_keys"));

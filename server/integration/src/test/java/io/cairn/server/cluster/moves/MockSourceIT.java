@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.cluster.Topology;
+import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.FixedCluster;
 import io.cairn.testing.server.RunningServer;
@@ -48,9 +49,9 @@ class MockSourceIT {
         if (before.length > 0) {
             source.succeed(before);
         }
-        assertEquals("OK", Texts.of(establish(source, name, SLOT, SLOT)));
+        assertEquals("OK", Endpoint.format(establish(source, name, SLOT, SLOT)));
         say(source, "ACK");
-        assertEquals("[CLUSTER, SYNCSLOTS, ACK]", Texts.of(source.receive()));
+        assertEquals("[CLUSTER, SYNCSLOTS, ACK]", Endpoint.format(source.receive()));
         return source;
     }
 
@@ -77,7 +78,7 @@ class MockSourceIT {
     private static void expect(RespClient source, String word) throws IOException {
         String next = "ACK";
         while (next.equals("ACK")) {
-            next = Texts.of(((List<?>) source.receive()).get(2));
+            next = Endpoint.format(((List<?>) source.receive()).get(2));
         }
         assertEquals(word, next);
     }
@@ -85,12 +86,13 @@ class MockSourceIT {
     private void awaitFailed(String reason) throws IOException {
         String[] last = {""};
         await(() -> "the move fails: " + last[0], () -> {
-            last[0] = Texts.of(client.list("CLUSTER", "GETSLOTMIGRATIONS").get(0));
+            last[0] =
+                    Endpoint.format(client.list("CLUSTER", "GETSLOTMIGRATIONS").get(0));
             return last[0].contains("state, failed");
         });
         assertTrue(last[0].contains(reason), last[0]);
         assertEquals(0L, client.succeed("CLUSTER", "COUNTKEYSINSLOT", SLOT));
-        assertEquals("[{06S}own]", Texts.of(client.list("KEYS", "*")));
+        assertEquals("[{06S}own]", Endpoint.format(client.list("KEYS", "*")));
         assertEquals(1L, client.succeed("DBSIZE"));
     }
 
@@ -104,13 +106,13 @@ class MockSourceIT {
             await(
                     "both have come",
                     () -> client.succeed("CLUSTER", "COUNTKEYSINSLOT", SLOT).equals(2L));
-            assertEquals("[{06S}own]", Texts.of(client.list("KEYS", "*")));
-            assertEquals("[0, [{06S}own]]", Texts.of(client.list("SCAN", 0, "COUNT", 1000)));
+            assertEquals("[{06S}own]", Endpoint.format(client.list("KEYS", "*")));
+            assertEquals("[0, [{06S}own]]", Endpoint.format(client.list("SCAN", 0, "COUNT", 1000)));
             assertEquals(1L, client.succeed("DBSIZE"));
             for (int i = 0; i < 20; i++) {
                 assertEquals("{06S}own", client.text("RANDOMKEY"));
             }
-            assertTrue(Texts.of(client.call("GET", "b")).contains("MOVED 3300"));
+            assertTrue(Endpoint.format(client.call("GET", "b")).contains("MOVED 3300"));
             say(source, "SNAPSHOT-EOF");
             expect(source, "REQUEST-PAUSE");
             source.send("APPEND", "b", " ridge");
@@ -232,12 +234,12 @@ class MockSourceIT {
             String start = "Failure[message=ERR ";
             assertEquals(
                     start + "Target node does not agree about current slot ownership]",
-                    Texts.of(establish(source, 'a', 3000, 3001)));
+                    Endpoint.format(establish(source, 'a', 3000, 3001)));
             try (RespClient other = begin('a')) {
                 assertEquals(
                         start + "Slot is already being imported on the target by a different migration]",
-                        Texts.of(establish(source, 'c', 3300, 3301)));
-                assertTrue(Texts.of(establish(source, 'c', "x", 3301)).contains("Invalid or out of range slot"));
+                        Endpoint.format(establish(source, 'c', 3300, 3301)));
+                assertTrue(Endpoint.format(establish(source, 'c', "x", 3301)).contains("Invalid or out of range slot"));
                 say(other, "ACK");
             }
             awaitFailed("Connection lost to source");

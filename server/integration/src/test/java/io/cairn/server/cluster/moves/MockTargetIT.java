@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.cluster.Topology;
+import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.FixedCluster;
@@ -160,7 +161,8 @@ class MockTargetIT {
     private void awaitEnd(String state, String reason) throws IOException {
         String[] last = {""};
         await(() -> "the move ends: " + last[0], () -> {
-            last[0] = Texts.of(client.list("CLUSTER", "GETSLOTMIGRATIONS").get(0));
+            last[0] =
+                    Endpoint.format(client.list("CLUSTER", "GETSLOTMIGRATIONS").get(0));
             return last[0].contains("state, " + state);
         });
         assertTrue(last[0].contains(reason), last[0]);
@@ -178,7 +180,7 @@ class MockTargetIT {
             link.next();
             client.succeed("SET", "{b}new", "x".repeat(100_000));
             List<?> move = (List<?>) client.list("CLUSTER", "GETSLOTMIGRATIONS").get(0);
-            String text = Texts.of(move);
+            String text = Endpoint.format(move);
             assertTrue(text.matches(".*state, snapshotting.*remaining_repl_size, 100\\d{3}\\b.*"), text);
         }
     }
@@ -226,7 +228,8 @@ class MockTargetIT {
             cluster.own(3300, 3300, TARGET);
             await(
                     "it has heard",
-                    () -> Texts.of(client.list("CLUSTER", "GETSLOTMIGRATIONS")).contains("state, success"));
+                    () -> Endpoint.format(client.list("CLUSTER", "GETSLOTMIGRATIONS"))
+                            .contains("state, success"));
         }
     }
 
@@ -283,8 +286,9 @@ class MockTargetIT {
                 // It was started again, and knows of no owner: nobody has taken the slot.
                 tellOwner("0-3299 3301-8191", link, move("3000-3299 3301-3400", "receiving-snapshot"));
             }
-            assertEquals("OK", Texts.of(writer.receive()));
-            assertTrue(Texts.of(writer.list("CLUSTER", "GETSLOTMIGRATIONS")).contains("did not take the slots"));
+            assertEquals("OK", Endpoint.format(writer.receive()));
+            assertTrue(
+                    Endpoint.format(writer.list("CLUSTER", "GETSLOTMIGRATIONS")).contains("did not take the slots"));
         }
     }
 
@@ -371,7 +375,7 @@ class MockTargetIT {
         Object[] twice = {"SLOTSRANGE", 0, 9, "NODE", TARGET, "SLOTSRANGE", 9, 12, "NODE", other};
         Object[] words = Stream.concat(Stream.of("CLUSTER", "MIGRATESLOTS"), Stream.of(twice))
                 .toArray();
-        assertTrue(Texts.of(client.call(words)).contains("I am already migrating slot 9."));
+        assertTrue(Endpoint.format(client.call(words)).contains("I am already migrating slot 9."));
         try (Link link = replicating()) {
             for (Object[] command : new Object[][] {
                 {"CLUSTER", "SETSLOT", 3300, "MIGRATING", other},
@@ -380,7 +384,7 @@ class MockTargetIT {
                 {"CLUSTER", "DELSLOTSRANGE", 3000, 3400}
             }) {
                 assertTrue(
-                        Texts.of(client.call(command)).contains("slot 3300 is in an atomic slot migration"),
+                        Endpoint.format(client.call(command)).contains("slot 3300 is in an atomic slot migration"),
                         command[1] + "");
             }
             link.cut();
@@ -401,8 +405,8 @@ class MockTargetIT {
             assertEquals("CLUSTER SYNCSLOTS FAILOVER-GRANTED", link.next());
             assertEquals("north", client.text("GET", "{06S}other"));
             cluster.own(3300, 3300, TARGET);
-            assertEquals("OK", Texts.of(waiting.receive()));
-            assertEquals("OK", Texts.of(waiting.receive()));
+            assertEquals("OK", Endpoint.format(waiting.receive()));
+            assertEquals("OK", Endpoint.format(waiting.receive()));
         }
     }
 
@@ -436,7 +440,7 @@ class MockTargetIT {
             cluster.own(3300, 3300, null);
             await(
                     "it has failed",
-                    () -> Texts.of(client.list("CLUSTER", "GETSLOTMIGRATIONS"))
+                    () -> Endpoint.format(client.list("CLUSTER", "GETSLOTMIGRATIONS"))
                             .contains("Slots are no longer served by this node"));
             link.cut();
         }

@@ -4,6 +4,9 @@ import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Endpoint;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -13,12 +16,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests atomic slot migration between two nodes: the data arrives unchanged, and active clients are redirected. */
 @Tag("smoke")
 class SlotMovesIT {
     private static final int MANY = 100_000;
     private static final long FAR_MILLIS = 4_000_000_000_000L;
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     private static void fill(RespClient client, String command, String key, int count, boolean isPairs)
             throws IOException {
@@ -75,24 +82,24 @@ class SlotMovesIT {
     private static Map<String, String> look(RespClient client, int slot) throws IOException {
         Map<String, String> seen = new TreeMap<>();
         for (Object name : client.list("CLUSTER", "GETKEYSINSLOT", slot, 1000)) {
-            String key = Texts.of(name);
+            String key = Endpoint.format(name);
             String type = client.text("TYPE", key);
-            String value = "stream".equals(type) ? stream(client, key) : Texts.of(client.call("DUMP", key));
+            String value = "stream".equals(type) ? stream(client, key) : Endpoint.format(client.call("DUMP", key));
             seen.put(key, type + " " + client.text("PEXPIRETIME", key) + " " + value);
         }
         return seen;
     }
 
     private static String stream(RespClient client, String key) throws IOException {
-        String full = Texts.of(client.call("XINFO", "STREAM", key, "FULL", "COUNT", 0));
+        String full = Endpoint.format(client.call("XINFO", "STREAM", key, "FULL", "COUNT", 0));
         return full.replaceAll("(seen|active)-time, -?\\d+", "").replaceAll("radix-tree-\\w+, \\d+", "");
     }
 
     @Test
     void everyValueTypeArrivesUnchanged() throws IOException {
-        try (TwoNodes nodes = TwoNodes.start();
-                RespClient source = new RespClient(nodes.source().port());
-                RespClient target = new RespClient(nodes.target().port())) {
+        Cluster nodes = Cluster.create(testbed.startClusterNodes(2), 2);
+        try (RespClient source = nodes.node(0).connect();
+                RespClient target = nodes.node(1).connect()) {
             // Valkey needs no more than these permissions.
             target.succeed((Object[]) "ACL SETUSER mover on >pw +cluster|syncslots +select +@write ~*".split(" "));
             source.succeed("CONFIG", "SET", "masteruser", "mover", "masterauth", "pw");
@@ -100,7 +107,7 @@ class SlotMovesIT {
             long keys = (Long) source.succeed("DBSIZE");
             Map<String, String> small = look(source, 3300);
             Map<String, String> large = look(source, 0);
-            nodes.move(0, 4000);
+            nodes.migrate(nodes.node(0), nodes.node(1), 0, 4000);
             assertEquals(small.keySet(), look(target, 3300).keySet());
             look(target, 3300).forEach((key, value) -> assertEquals(small.get(key), value, key));
             Map<String, String> moved = look(target, 0);
@@ -108,7 +115,7 @@ class SlotMovesIT {
             assertEquals(keys, target.succeed("DBSIZE"));
             await("nothing is left", () -> source.succeed("DBSIZE").equals(0L));
 
-            nodes.target().end();
+            nodes.node(1).server().end();
         }
     }
 
@@ -121,14 +128,15 @@ class SlotMovesIT {
 
     @Test
     void clientsOfTheSlotAreRedirected() throws IOException {
-        try (TwoNodes nodes = TwoNodes.start();
-                RespClient client = new RespClient(nodes.source().port());
-                RespClient watching = new RespClient(nodes.source().port());
-                RespClient queueing = new RespClient(nodes.source().port());
-                RespClient popping = subscriber(nodes.source(), "BLPOP", "{b}queue", 0);
-                RespClient reading = subscriber(nodes.source(), "XREAD", "BLOCK", 0, "STREAMS", "{b}stream", "9-9");
-                RespClient listening = subscriber(nodes.source(), "SSUBSCRIBE", "{b}news");
-                RespClient invalidated = new RespClient(nodes.source().port())) {
+        Cluster nodes = Cluster.create(testbed.startClusterNodes(2), 2);
+        try (RespClient client = nodes.node(0).connect();
+                RespClient watching = nodes.node(0).connect();
+                RespClient queueing = nodes.node(0).connect();
+                RespClient popping = subscriber(nodes.node(0).server(), "BLPOP", "{b}queue", 0);
+                RespClient reading =
+                        subscriber(nodes.node(0).server(), "XREAD", "BLOCK", 0, "STREAMS", "{b}stream", "9-9");
+                RespClient listening = subscriber(nodes.node(0).server(), "SSUBSCRIBE", "{b}news");
+                RespClient invalidated = nodes.node(0).connect()) {
             Object id = invalidated.succeed("CLIENT", "ID");
             invalidated.succeed("SUBSCRIBE", "__redis__:invalidate");
             client.succeed("SET", "b", "north");
@@ -138,20 +146,20 @@ class SlotMovesIT {
             watching.succeed("WATCH", "b");
             queueing.succeed("MULTI");
             queueing.succeed("SET", "b", "south");
-            assertEquals("[ssubscribe, {b}news, 1]", Texts.of(listening.receive()));
+            assertEquals("[ssubscribe, {b}news, 1]", Endpoint.format(listening.receive()));
             await("both wait", () -> client.text("INFO", "clients").contains("blocked_clients:2"));
-            nodes.move(3300, 3300);
+            nodes.migrate(nodes.node(0), nodes.node(1), 3300, 3300);
             String moved =
-                    "Failure[message=MOVED 3300 127.0.0.1:" + nodes.target().port() + "]";
-            assertEquals(moved, Texts.of(popping.receive()));
-            assertEquals(moved, Texts.of(reading.receive()));
-            assertEquals(moved, Texts.of(client.call("GET", "b")));
-            assertEquals("[sunsubscribe, {b}news, 0]", Texts.of(listening.receive()));
-            assertEquals("[message, __redis__:invalidate, [b]]", Texts.of(invalidated.receive()));
-            assertEquals(moved, Texts.of(queueing.call("EXEC")).replace("EXECABORT ", ""));
+                    "Failure[message=MOVED 3300 127.0.0.1:" + nodes.node(1).port() + "]";
+            assertEquals(moved, Endpoint.format(popping.receive()));
+            assertEquals(moved, Endpoint.format(reading.receive()));
+            assertEquals(moved, Endpoint.format(client.call("GET", "b")));
+            assertEquals("[sunsubscribe, {b}news, 0]", Endpoint.format(listening.receive()));
+            assertEquals("[message, __redis__:invalidate, [b]]", Endpoint.format(invalidated.receive()));
+            assertEquals(moved, Endpoint.format(queueing.call("EXEC")).replace("EXECABORT ", ""));
             watching.succeed("MULTI");
             watching.succeed("PING");
-            assertEquals("null", Texts.of(watching.call("EXEC")), "a watched key has gone");
+            assertEquals("null", Endpoint.format(watching.call("EXEC")), "a watched key has gone");
         }
     }
 }
