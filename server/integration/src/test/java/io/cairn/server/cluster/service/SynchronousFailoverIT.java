@@ -1,21 +1,25 @@
 package io.cairn.server.cluster.service;
 
+import static io.cairn.testing.nodes.Program.IN_PROCESS;
 import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.cluster.service.SynchronousCluster.Node;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.Holder;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests failovers and slot migrations in a cluster with {@code min-replicas-to-ack 1}. */
 class SynchronousFailoverIT {
@@ -24,44 +28,53 @@ class SynchronousFailoverIT {
 
     private static final int SLOT = 3300;
 
-    private SynchronousCluster cluster;
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
-    @BeforeEach
-    void create(@TempDir Path directory) {
-        cluster = new SynchronousCluster(directory);
+    private Node cairn() throws IOException {
+        String[] directives = {
+            "--min-replicas-to-ack", "1",
+            "--min-replicas-max-lag", "600",
+            "--min-replicas-ack-timeout", "600000",
+            "--cluster-allow-replica-migration", "no"
+        };
+        return testbed.add(IN_PROCESS, Presets.cluster(30_000, directives));
     }
 
-    @AfterEach
-    void stop() throws IOException {
-        cluster.close();
+    private Node peer(PeerServer server) throws IOException {
+        return testbed.add(Program.peer(server), Presets.cluster(30_000));
+    }
+
+    private void detectFailures() throws IOException {
+        testbed.nodes().configure("cluster-node-timeout", 1_000);
     }
 
     /** Leaves a shard with only the replica that lacks its last write, and checks that the shard waits. */
-    private void failWithOnlyAStaleReplica(Node primary, Node stale, Node current) throws IOException {
-        cluster.replicate(primary, stale, current);
+    private void failWithOnlyAStaleReplica(Cluster cluster, Node primary, Node stale, Node current) throws IOException {
+        cluster.addMembers(primary, stale, current);
         primary.awaitReply("OK", "SET", KEY, "old");
         stale.awaitReply("keys=1", "INFO", "keyspace");
         stale.stop();
         primary.awaitReply("OK", "SET", KEY, "new");
         primary.stop();
         current.stop();
-        cluster.detectFailures();
+        detectFailures();
         stale.start();
+        String awaited = current.id();
         await(
                 "the replica names the node that it waits for",
-                () -> stale.call("CLUSTER", "INFO")
+                () -> stale.reply("CLUSTER", "INFO")
                         .lines()
-                        .anyMatch(
-                                line -> line.startsWith("cluster_failover_waiting_for:") && line.contains(current.id)));
-        assertTrue(stale.call("INFO", "replication").contains("role:slave"));
+                        .anyMatch(line -> line.startsWith("cluster_failover_waiting_for:") && line.contains(awaited)));
+        assertTrue(stale.reply("INFO", "replication").contains("role:slave"));
     }
 
     /** Waits until one of the nodes serves the key, and returns its value. */
     private static String valueOn(Node first, Node second) throws IOException {
         String[] value = {""};
         await(() -> "a node serves the key: " + value[0], () -> {
-            value[0] = first.call("GET", KEY);
-            value[0] = value[0].startsWith("Failure") ? second.call("GET", KEY) : value[0];
+            value[0] = first.reply("GET", KEY);
+            value[0] = value[0].startsWith("Failure") ? second.reply("GET", KEY) : value[0];
             return !value[0].startsWith("Failure");
         });
         return value[0];
@@ -69,141 +82,140 @@ class SynchronousFailoverIT {
 
     @Test
     void aShardWaitsForTheReplicaThatHasTheLastWrite() throws IOException {
-        Node primary = cluster.add(null);
-        Node stale = cluster.add(null);
-        Node current = cluster.add(null);
-        Node[] voters = {cluster.add(PeerServer.REDIS_8_6), cluster.add(PeerServer.INSTALLED)};
-        cluster.join(primary, voters[0], voters[1]);
-        failWithOnlyAStaleReplica(primary, stale, current);
+        Node primary = cairn();
+        Node stale = cairn();
+        Node current = cairn();
+        Node[] voters = {peer(PeerServer.REDIS_8_6), peer(PeerServer.INSTALLED)};
+        Cluster cluster = Cluster.join(testbed.nodes().start(), primary, voters[0], voters[1]);
+        failWithOnlyAStaleReplica(cluster, primary, stale, current);
 
         current.start(); // It has not been in sync since, so cluster-replica-validity-factor would exclude it.
         assertEquals("new", valueOn(current, stale));
         for (Node voter : voters) {
-            assertFalse(voter.call("CLUSTER", "INFO").contains("module_received"), "voters get no shard state");
+            assertFalse(voter.reply("CLUSTER", "INFO").contains("module_received"), "voters get no shard state");
         }
     }
 
     @Test
     void forceOverridesTheRule() throws IOException {
-        Node primary = cluster.add(null);
-        Node stale = cluster.add(null);
-        Node current = cluster.add(null);
-        cluster.join(primary, cluster.add(PeerServer.VALKEY_9_1), cluster.add(PeerServer.VALKEY_9_1));
-        failWithOnlyAStaleReplica(primary, stale, current);
+        Node primary = cairn();
+        Node stale = cairn();
+        Node current = cairn();
+        Node[] voters = {peer(PeerServer.VALKEY_9_1), peer(PeerServer.VALKEY_9_1)};
+        Cluster cluster = Cluster.join(testbed.nodes().start(), primary, voters[0], voters[1]);
+        failWithOnlyAStaleReplica(cluster, primary, stale, current);
 
-        takeOver(stale, "CLUSTER", "FAILOVER", "FORCE");
+        cluster.failOver(stale, "FORCE");
         current.start();
         assertEquals("old", valueOn(stale, current));
     }
 
     @Test
     void aManualFailoverKeepsEveryWriteAndAResetReplicaStartsOver() throws IOException {
-        Node primary = cluster.add(null);
-        Node replica = cluster.add(null);
-        cluster.join(primary);
-        cluster.replicate(primary, replica);
+        Node primary = cairn();
+        Node replica = cairn();
+        Cluster cluster = Cluster.join(testbed.nodes().start(), primary);
+        cluster.addMembers(primary, replica);
         primary.awaitReply("OK", "SET", KEY, "old");
-        takeOver(replica, "CLUSTER", "FAILOVER");
+        cluster.failOver(replica);
         replica.awaitReply("old", "GET", KEY);
         replica.awaitReply("OK", "SET", KEY, "new");
 
-        assertEquals("OK", primary.call("CLUSTER", "RESET"));
-        await("the keys are deleted", () -> !primary.call("INFO", "keyspace").contains("db0"));
+        assertEquals("OK", primary.reply("CLUSTER", "RESET"));
+        await("the keys are deleted", () -> !primary.reply("INFO", "keyspace").contains("db0"));
         primary.awaitReply("quorum_members:1", "INFO", "replication");
         replica.awaitReply("quorum_state:no_replicas", "INFO", "replication");
-        assertTrue(replica.call("SET", "other", "value").contains("NOREPLICAS"));
+        assertTrue(replica.reply("SET", "other", "value").contains("NOREPLICAS"));
 
         // A primary that is reset starts over too, here with a new node ID.
-        assertEquals("OK", primary.call("CLUSTER", "RESET", "HARD"));
-        String id = primary.call("CLUSTER", "MYID");
+        assertEquals("OK", primary.reply("CLUSTER", "RESET", "HARD"));
+        String id = primary.reply("CLUSTER", "MYID");
         await("the node is in no group, and needs no replica while it has no slots", () -> {
-            String info = primary.call("INFO", "replication");
+            String info = primary.reply("INFO", "replication");
             return info.contains("repl_node_id:" + id)
                     && info.contains("repl_epoch:0")
                     && info.contains("quorum_state:ok");
         });
     }
 
-    /** Repeats a manual failover, which times out if the machine stalls. */
-    private static void takeOver(Node replica, Object... command) throws IOException {
-        long[] againNanos = {System.nanoTime()};
-        await("the replica takes over", () -> {
-            if (System.nanoTime() - againNanos[0] >= 0) {
-                againNanos[0] = System.nanoTime() + TimeUnit.SECONDS.toNanos(6);
-                replica.call(command);
-            }
-            return replica.call("CLUSTER", "NODES").contains("myself,master");
-        });
+    /** Keeps a replica from logging anything until the result is closed. It stays connected. */
+    private static AutoCloseable stall(Node replica) throws InterruptedException {
+        CountDownLatch stalled = new CountDownLatch(1);
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        EngineContext context = replica.server().context();
+        Thread holder = new Thread(
+                () -> context.exclusively(() -> {
+                    stalled.countDown();
+                    released.join();
+                }),
+                "stall");
+        holder.start();
+        stalled.await();
+        return () -> {
+            released.complete(null);
+            holder.join();
+        };
     }
 
     /** Migrates the slot atomically, and returns the description of the migration once it has ended. */
     private static String migrate(Node source, Node target) throws IOException {
-        assertEquals("OK", source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", target.id));
-        return endOfMigration(source);
-    }
-
-    private static String endOfMigration(Node node) throws IOException {
-        String[] last = {""};
-        await(() -> "the migration ends: " + last[0], () -> {
-            last[0] = node.call("CLUSTER", "GETSLOTMIGRATIONS").split("]", -1)[0];
-            return last[0].matches("(?s).*state, (success|failed|cancelled).*");
-        });
-        return last[0];
+        assertEquals("OK", source.reply("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", target.id()));
+        return Cluster.awaitEndOfMigration(source);
     }
 
     @Test
     void slotsMoveOnlyWhenTheReplicasOfBothShardsHaveTheirData() throws Exception {
-        Node source = cluster.add(null);
-        Node target = cluster.add(null);
-        Node sourceReplica = cluster.add(null);
-        Node targetReplica = cluster.add(null);
-        cluster.join(source, target);
-        cluster.replicate(source, sourceReplica);
-        cluster.replicate(target, targetReplica);
+        Node source = cairn();
+        Node target = cairn();
+        Node sourceReplica = cairn();
+        Node targetReplica = cairn();
+        Cluster cluster = Cluster.join(testbed.nodes().start(), source, target);
+        cluster.addMembers(source, sourceReplica);
+        cluster.addMembers(target, targetReplica);
         source.awaitReply("OK", "SET", KEY, "old");
 
-        source.call("CONFIG", "SET", "cluster-manual-failover-timeout", "500");
-        AutoCloseable sourceStall = sourceReplica.stall();
+        source.reply("CONFIG", "SET", "cluster-manual-failover-timeout", "500");
+        AutoCloseable sourceStall = stall(sourceReplica);
         try (RespClient writer = new RespClient(source.port())) {
             try (sourceStall) {
                 writer.send("SET", KEY, "new");
                 writer.flush();
                 await(
                         "the write is logged",
-                        () -> source.call("INFO", "commandstats").matches("(?s).*cmdstat_set:calls=2,.*"));
+                        () -> source.reply("INFO", "commandstats").matches("(?s).*cmdstat_set:calls=2,.*"));
                 String outcome = migrate(source, target);
                 assertTrue(outcome.contains("state, failed"), outcome);
             }
             assertEquals("OK", writer.receive());
         }
-        endOfMigration(target);
+        Cluster.awaitEndOfMigration(target);
 
-        source.call("CONFIG", "SET", "cluster-manual-failover-timeout", "60000");
+        source.reply("CONFIG", "SET", "cluster-manual-failover-timeout", "60000");
         try (Holder batch = new Holder(source.server(), "other")) { // An open batch delays the handover.
-            source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", target.id);
+            source.reply("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", target.id());
             source.awaitReply("waiting-to-pause", "CLUSTER", "GETSLOTMIGRATIONS");
-            AutoCloseable targetStall = targetReplica.stall();
+            AutoCloseable targetStall = stall(targetReplica);
             try (targetStall) {
-                assertEquals("OK", source.call("SET", KEY, "newer"));
+                assertEquals("OK", source.reply("SET", KEY, "newer"));
                 batch.letGo();
-                String outcome = endOfMigration(target);
+                String outcome = Cluster.awaitEndOfMigration(target);
                 assertTrue(outcome.contains("Timed out waiting for the target's disk or replicas"), outcome);
             }
         }
-        endOfMigration(source);
+        Cluster.awaitEndOfMigration(source);
         await(
                 "the slot moves",
                 () -> { // A handover times out if the machine stalls.
-                    endOfMigration(target);
+                    Cluster.awaitEndOfMigration(target);
                     return migrate(source, target).contains("state, success");
                 });
         target.awaitReply("newer", "GET", KEY);
 
         // A key that MIGRATE has moved must still be found after a failover of its source.
-        source.awaitReply("OK", "CLUSTER", "SETSLOT", SLOT, "IMPORTING", target.id);
-        target.awaitReply("OK", "CLUSTER", "SETSLOT", SLOT, "MIGRATING", source.id);
-        assertEquals("OK", target.call("MIGRATE", "127.0.0.1", source.port(), KEY, 0, 60_000));
-        takeOver(targetReplica, "CLUSTER", "FAILOVER");
+        source.awaitReply("OK", "CLUSTER", "SETSLOT", SLOT, "IMPORTING", target.id());
+        target.awaitReply("OK", "CLUSTER", "SETSLOT", SLOT, "MIGRATING", source.id());
+        assertEquals("OK", target.reply("MIGRATE", "127.0.0.1", source.port(), KEY, 0, 60_000));
+        cluster.failOver(targetReplica);
         targetReplica.awaitReply("ASK " + SLOT, "GET", KEY);
     }
 }
