@@ -1,9 +1,15 @@
 package io.cairn.server.crash;
 
+import static io.cairn.testing.nodes.Program.CAIRN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeySlot;
+import io.cairn.testing.Tier;
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.Await;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.ClusterTopologyRefreshOptions;
@@ -11,7 +17,6 @@ import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.api.StatefulRedisClusterConnection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
@@ -40,15 +45,15 @@ import redis.clients.jedis.HostAndPort;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ClusterClientsIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterClientsIT.class);
-    private static final int MOVED = 100;
+    private static final int MOVED = Tier.choose(20, 100);
     private static final int KEYS = 100;
     private static final int SHARD = 5461;
 
     /** Clients have little patience by default; a loaded machine needs more. */
     private static final int PATIENCE_MILLIS = 60_000;
 
-    @TempDir
-    Path path;
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     private volatile boolean isExact = true;
     private volatile boolean isOver;
@@ -97,54 +102,56 @@ class ClusterClientsIT {
 
     @AfterEach
     void directoriesAreSound() throws IOException {
-        Soundness.requireAll(path);
+        testbed.stop();
+        Soundness.requireAll(testbed.directory());
     }
 
     @Test
     void keepWorkingWhileSlotsMoveAndAPrimaryDies() throws Exception {
-        try (ProcessCluster cluster = new ProcessCluster(path, 600_000, List.of("", "", "", ""))) {
-            redis.clients.jedis.RedisClusterClient jedis = jedis(cluster);
-            RedisClusterClient lettuce = lettuce(cluster);
-            RedissonClient redisson = redisson(cluster);
-            try (jedis;
-                    StatefulRedisClusterConnection<String, String> connection = lettuce.connect()) {
-                List<Counter> counters = List.of(
-                        new Counter("jedis", jedis::incr),
-                        new Counter("lettuce", connection.sync()::incr),
-                        new Counter(
-                                "redisson", key -> redisson.getAtomicLong(key).incrementAndGet()));
-                counters.forEach(Thread::start);
-                try {
-                    run(cluster, counters);
-                } finally {
-                    isOver = true;
-                    for (Counter counter : counters) {
-                        counter.join();
-                    }
-                }
+        Cluster cluster = Cluster.create(
+                testbed.add(4, CAIRN, Presets.cluster(Presets.NEVER_MILLIS)).start(), 3);
+        redis.clients.jedis.RedisClusterClient jedis = jedis(cluster);
+        RedisClusterClient lettuce = lettuce(cluster);
+        RedissonClient redisson = redisson(cluster);
+        try (jedis;
+                StatefulRedisClusterConnection<String, String> connection = lettuce.connect()) {
+            List<Counter> counters = List.of(
+                    new Counter("jedis", jedis::incr),
+                    new Counter("lettuce", connection.sync()::incr),
+                    new Counter("redisson", key -> redisson.getAtomicLong(key).incrementAndGet()));
+            counters.forEach(Thread::start);
+            try {
+                run(cluster, counters, connection);
             } finally {
-                redisson.shutdown();
-                lettuce.shutdown(0, 1, TimeUnit.SECONDS);
+                isOver = true;
+                for (Counter counter : counters) {
+                    counter.join();
+                }
             }
+        } finally {
+            redisson.shutdown();
+            lettuce.shutdown(0, 1, TimeUnit.SECONDS);
         }
     }
 
-    private void run(ProcessCluster cluster, List<Counter> counters) throws Exception {
-        awaitAll(cluster, counters);
-        cluster.reshard(0, 1, MOVED);
-        awaitAll(cluster, counters);
+    private void run(Cluster cluster, List<Counter> counters, StatefulRedisClusterConnection<?, ?> lettuce)
+            throws Exception {
+        awaitAll(counters);
+        new RedisCli(cluster, testbed.directory()).reshard(0, 1, MOVED);
+        awaitAll(counters);
         isExact = false; // a client that lost its connection may count twice
-        cluster.nodeTimeout(3_000);
-        cluster.kill(0);
-        cluster.await("the replica takes over", () -> cluster.isPrimary(ProcessCluster.PRIMARIES));
-        awaitAll(cluster, counters);
+        lettuce.setTimeout(Duration.ofSeconds(2)); // Otherwise its command to the killed node waits for a minute.
+        cluster.nodes().configure("cluster-node-timeout", Tier.choose(2_000, 3_000));
+        cluster.node(0).kill();
+        Await.await("the replica takes over", cluster.node(3)::isPrimary);
+        awaitAll(counters);
     }
 
     /** Each client goes over all of its keys. */
-    private static void awaitAll(ProcessCluster cluster, List<Counter> counters) throws Exception {
+    private static void awaitAll(List<Counter> counters) throws Exception {
         for (Counter counter : counters) {
             long before = counter.total.get();
-            cluster.await(
+            Await.await(
                     counter.getName() + " counts",
                     () -> counter.failure != null || counter.total.get() > before + 2 * KEYS);
             Throwable failure = counter.failure;
@@ -156,19 +163,21 @@ class ClusterClientsIT {
         return failure == null ? "" : " " + failure.getCause();
     }
 
-    private static redis.clients.jedis.RedisClusterClient jedis(ProcessCluster cluster) {
+    private static redis.clients.jedis.RedisClusterClient jedis(Cluster cluster) {
         return redis.clients.jedis.RedisClusterClient.builder()
                 .nodes(Set.of(
-                        new HostAndPort("127.0.0.1", cluster.port(0)), new HostAndPort("127.0.0.1", cluster.port(1))))
+                        new HostAndPort("127.0.0.1", cluster.node(0).port()),
+                        new HostAndPort("127.0.0.1", cluster.node(1).port())))
                 .clientConfig(DefaultJedisClientConfig.builder()
                         .timeoutMillis(PATIENCE_MILLIS)
                         .build())
                 .build();
     }
 
-    private static RedisClusterClient lettuce(ProcessCluster cluster) {
-        RedisClusterClient client = RedisClusterClient.create(
-                List.of(RedisURI.create("127.0.0.1", cluster.port(0)), RedisURI.create("127.0.0.1", cluster.port(1))));
+    private static RedisClusterClient lettuce(Cluster cluster) {
+        RedisClusterClient client = RedisClusterClient.create(List.of(
+                RedisURI.create("127.0.0.1", cluster.node(0).port()),
+                RedisURI.create("127.0.0.1", cluster.node(1).port())));
         client.setOptions(ClusterClientOptions.builder()
                 .topologyRefreshOptions(ClusterTopologyRefreshOptions.builder()
                         .enablePeriodicRefresh(Duration.ofSeconds(1))
@@ -177,10 +186,12 @@ class ClusterClientsIT {
         return client;
     }
 
-    private static RedissonClient redisson(ProcessCluster cluster) {
+    private static RedissonClient redisson(Cluster cluster) {
         Config config = new Config();
         config.useClusterServers()
-                .addNodeAddress("redis://127.0.0.1:" + cluster.port(0), "redis://127.0.0.1:" + cluster.port(1))
+                .addNodeAddress(
+                        "redis://127.0.0.1:" + cluster.node(0).port(),
+                        "redis://127.0.0.1:" + cluster.node(1).port())
                 .setScanInterval(1_000)
                 .setTimeout(PATIENCE_MILLIS / 10)
                 .setConnectTimeout(PATIENCE_MILLIS)

@@ -1,22 +1,33 @@
 package io.cairn.server.crash;
 
+import static io.cairn.testing.nodes.Program.CAIRN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
+import io.cairn.testing.nodes.Client;
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.NodeGroup;
+import io.cairn.testing.nodes.NumberedKeys;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.SlotClient;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.nodes.TrackingWriter;
+import io.cairn.testing.nodes.Workload;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.PeerServer;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,152 +41,128 @@ import org.slf4j.LoggerFactory;
 class ClusterFailoverIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterFailoverIT.class);
     private static final int ROUNDS = Integer.getInteger("cairn.rounds", 2);
-    private static final long TIMEOUT_MILLIS = 3_000;
+    private static final int TIMEOUT_MILLIS = Tier.choose(2_000, 3_000);
+    private static final int PRIMARIES = 3;
     private static final int WRITERS = 2;
+    private static final int WRITES = 25;
     private static final int PATIENCE_MILLIS = 1_000;
-    private static final String REDIS = "redis-server";
-    private static final String CAIRN = ProcessCluster.CAIRN;
 
-    @TempDir
-    Path path;
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
-    private final List<String> confirmed = Collections.synchronizedList(new ArrayList<>());
-    private final AtomicInteger written = new AtomicInteger();
-    private volatile boolean isOver;
+    private final List<TrackingWriter> writers = new ArrayList<>();
+    private NodeGroup nodes;
+
+    private interface Round {
+        void run(int round) throws Exception;
+    }
 
     @AfterEach
     void directoriesAreSound() throws IOException {
-        Soundness.requireAll(path);
+        testbed.stop();
+        Soundness.requireAll(testbed.directory());
     }
 
     @Test
     void withOnlyCairnNodes() throws Exception {
-        run(List.of(CAIRN, CAIRN, CAIRN, CAIRN));
+        run(List.of(CAIRN, CAIRN, CAIRN, CAIRN), ROUNDS, this::failOver);
     }
 
     @Test
+    @Tag("full")
     void betweenCairnAndARealRedis() throws Exception {
-        run(List.of(CAIRN, REDIS, CAIRN, REDIS));
+        Program redis = Program.peer(PeerServer.INSTALLED);
+        run(List.of(CAIRN, redis, CAIRN, redis), ROUNDS, this::failOver);
     }
 
     @Test
+    @Tag("full")
     void withVotesOfRealNodes() throws Exception {
-        run(List.of(CAIRN, REDIS, REDIS, CAIRN));
+        Program redis = Program.peer(PeerServer.INSTALLED);
+        run(List.of(CAIRN, redis, redis, CAIRN), ROUNDS, this::failOver);
     }
 
     /** Either side of a move fails over while a slot with many keys moves. */
     @Seeded(runs = 1, longRuns = 10)
     void whileSlotsMove(long seed) throws Exception {
         Random random = new Random(seed);
-        run(List.of(CAIRN, CAIRN, CAIRN, CAIRN, CAIRN), (cluster, round) -> {
-            int from = cluster.owner(0);
-            int to = cluster.primary(from % ProcessCluster.PRIMARIES == 0 ? 1 : 0);
-            int killed = round % 2 == 0 ? to : from;
-            int next = (killed + ProcessCluster.PRIMARIES) % (2 * ProcessCluster.PRIMARIES);
-            int confirmations = confirmed.size();
-            cluster.await("writes are confirmed", () -> confirmed.size() > confirmations + 50);
-            assertEquals(
-                    "OK", cluster.ask(from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 9, "NODE", cluster.id(to)));
+        run(List.of(CAIRN, CAIRN, CAIRN, CAIRN, CAIRN), Tier.choose(1, ROUNDS), round -> {
+            Node from = ownerOfFirstSlot();
+            Node to = primary(nodes.indexOf(from) % PRIMARIES == 0 ? 1 : 0);
+            Node killed = round % 2 == 0 ? to : from;
+            assertEquals("OK", from.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 9, "NODE", to.id()));
             TimeUnit.MILLISECONDS.sleep(random.nextInt(400));
-            cluster.kill(killed);
-            cluster.await("the replica takes over", () -> cluster.isPrimary(next));
-            cluster.start(killed);
-            cluster.awaitInSync();
-            LOG.info("slot 0 went from={} to={} killed={} and is at {}", from, to, killed, cluster.owner(0));
+            killed.kill();
+            Await.await("the replica takes over", partner(killed)::isPrimary);
+            killed.start();
+            awaitInSync();
+            LOG.info("slot 0 went from={} to={} killed={} and is at {}", from, to, killed, ownerOfFirstSlot());
         });
     }
 
-    private interface Round {
-        void happen(ProcessCluster cluster, int round) throws Exception;
-    }
-
-    private void run(List<String> programs) throws Exception {
-        run(programs, (cluster, round) -> failOver(cluster, round % 2 == 0));
-    }
-
-    private void run(List<String> programs, Round scenario) throws Exception {
-        try (ProcessCluster cluster = new ProcessCluster(path, TIMEOUT_MILLIS, programs)) {
-            List<Thread> writers = new ArrayList<>();
-            for (int i = 0; i < WRITERS; i++) {
-                String name = "writer-" + i;
-                writers.add(new Thread(() -> write(cluster, name), name));
-            }
-            writers.forEach(Thread::start);
-            try {
-                for (int round = 0; round < ROUNDS; round++) {
-                    scenario.happen(cluster, round);
-                }
-            } finally {
-                isOver = true;
-                for (Thread writer : writers) {
-                    writer.join();
-                }
-            }
-            requireConfirmed(cluster);
+    private void run(List<Program> programs, int rounds, Round scenario) throws Exception {
+        nodes = testbed.add(programs, Presets.cluster(TIMEOUT_MILLIS)).start();
+        Cluster.create(nodes, PRIMARIES);
+        for (int i = 0; i < WRITERS; i++) {
+            Workload keys = new NumberedKeys("{06S}writer-" + i + ":", 1); // These keys are in slot 0.
+            writers.add(
+                    testbed.closeLater(new TrackingWriter(new SlotClient(nodes.ports(), PATIENCE_MILLIS), keys, 1)));
+        }
+        for (int round = 0; round < rounds; round++) {
+            TrackingWriter.awaitWrites(writers, WRITES);
+            scenario.run(round);
+        }
+        TrackingWriter.awaitWrites(writers, WRITES + 1);
+        for (TrackingWriter writer : writers) {
+            writer.close();
+        }
+        Client reader = testbed.closeLater(new SlotClient(nodes.ports(), PATIENCE_MILLIS));
+        for (TrackingWriter writer : writers) {
+            writer.assertNoneLost(reader);
         }
     }
 
-    private void failOver(ProcessCluster cluster, boolean kills) throws Exception {
-        int confirmations = confirmed.size();
-        cluster.await("writes are confirmed", () -> confirmed.size() > confirmations + 50);
-        int old = cluster.isPrimary(0) ? 0 : ProcessCluster.PRIMARIES;
-        int next = ProcessCluster.PRIMARIES - old;
-        long snapshots = cluster.snapshots();
+    private void failOver(int round) throws Exception {
+        boolean kills = round % 2 == 0;
+        Node old = primary(0);
+        long fullResyncs = nodes.fullResyncs();
         long since = System.nanoTime();
         if (kills) {
-            cluster.kill(old);
+            old.kill();
         } else {
-            cluster.freeze(old, true);
+            old.suspend();
         }
-        cluster.await("the replica takes over", () -> cluster.isPrimary(next));
+        Await.await("the replica takes over", partner(old)::isPrimary);
         LOG.info("kills={} failover_millis={}", kills, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since));
-        int before = written.get();
-        cluster.await("it takes writes", () -> written.get() > before + 50);
-        if (kills) {
-            cluster.start(old);
-        } else {
-            cluster.freeze(old, false);
-        }
-        cluster.await(
-                "the old primary follows",
-                () -> cluster.ask(old, "INFO", "replication").contains("master_link_status:up"));
-        cluster.awaitInSync();
-        assertEquals(snapshots, cluster.snapshots(), () -> "snapshots" + cluster.logExcerpts());
+        writers.get(0).awaitWritesWithout(old, WRITERS * WRITES);
+        old.revive();
+        old.awaitInfo("master_link_status:up");
+        awaitInSync();
+        assertEquals(fullResyncs, nodes.fullResyncs(), "full resyncs");
     }
 
-    /** Writes to the shard that fails over, and remembers what its replica has. */
-    private void write(ProcessCluster cluster, String name) {
-        try (SlotClient client = new SlotClient(cluster.ports(), PATIENCE_MILLIS)) {
-            for (int number = 0; !isOver; number++) {
-                String key = "{06S}" + name + ":" + number; // slot 0
-                try {
-                    if (!"OK".equals(client.call(key, "SET", key, key))) {
-                        TimeUnit.MILLISECONDS.sleep(10); // the cluster is down
-                        continue;
-                    }
-                    written.incrementAndGet();
-                    if (client.isConfirmed(100)) {
-                        confirmed.add(key);
-                    }
-                } catch (IOException e) {
-                    LOG.debug("its node is gone", e);
-                }
-            }
-        } catch (IOException | InterruptedException e) {
-            throw new AssertionError(e);
-        }
+    private void awaitInSync() throws IOException {
+        new Cluster(nodes).awaitOk();
+        nodes.awaitInSync(nodes.size() - PRIMARIES);
     }
 
-    private void requireConfirmed(ProcessCluster cluster) throws IOException {
-        assertTrue(confirmed.size() > 100, "writes are confirmed");
-        try (SlotClient client = new SlotClient(cluster.ports(), PATIENCE_MILLIS)) {
-            for (String key : confirmed) {
-                Object value = client.call(key, "GET", key);
-                assertEquals(
-                        key,
-                        value instanceof byte[] bytes ? new String(bytes, StandardCharsets.US_ASCII) : value,
-                        () -> "confirmed and lost" + cluster.logExcerpts());
-            }
-        }
+    /** Returns the other node of the same shard. */
+    private Node partner(Node node) {
+        return nodes.get((nodes.indexOf(node) + PRIMARIES) % (2 * PRIMARIES));
+    }
+
+    private Node primary(int shard) throws IOException {
+        return NodeGroup.of(nodes.get(shard), nodes.get(shard + PRIMARIES)).awaitOne("a primary", Node::isPrimary);
+    }
+
+    private Node ownerOfFirstSlot() throws IOException {
+        return nodes.awaitOne(
+                "slot 0 has one owner",
+                node -> ownsFirstSlot(node)
+                        && nodes.without(node).stream().noneMatch(ClusterFailoverIT::ownsFirstSlot));
+    }
+
+    private static boolean ownsFirstSlot(Node node) {
+        return node.ask("CLUSTER", "NODES").lines().anyMatch(line -> line.matches(".*myself.* connected 0\\b.*"));
     }
 }

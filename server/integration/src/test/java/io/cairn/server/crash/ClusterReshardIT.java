@@ -1,17 +1,21 @@
 package io.cairn.server.crash;
 
+import static io.cairn.testing.nodes.Program.CAIRN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.Tier;
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.PeerServer;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,70 +26,43 @@ import org.slf4j.LoggerFactory;
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class ClusterReshardIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterReshardIT.class);
-    private static final int WRITERS = 2;
-    private static final int MOVED = 150;
-    private static final String REDIS = "redis-server";
-    private static final String CAIRN = ProcessCluster.CAIRN;
+    private static final int MOVED = Tier.choose(30, 150);
 
-    @TempDir
-    Path path;
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     @AfterEach
     void directoriesAreSound() throws IOException {
-        Soundness.requireAll(path);
+        testbed.stop();
+        Soundness.requireAll(testbed.directory());
     }
 
     @Test
     void betweenCairnAndRealNodes() throws Exception {
-        try (ProcessCluster cluster = new ProcessCluster(path, 15_000, List.of(CAIRN, REDIS, CAIRN))) {
-            List<CountingWriter> writers = new ArrayList<>();
-            for (int i = 0; i < WRITERS; i++) {
-                writers.add(new CountingWriter(cluster, i));
-            }
-            writers.forEach(Thread::start);
-            try {
-                for (int[] move : new int[][] {{0, 1}, {1, 0}, {0, 2}}) {
-                    awaitWrites(writers);
-                    reshard(cluster, move[0], move[1]);
-                }
-                fix(cluster);
-                cluster.tool("rebalance", "--cluster-threshold", "1");
-                awaitWrites(writers);
-            } finally {
-                for (CountingWriter writer : writers) {
-                    writer.end();
-                }
-            }
-            cluster.tool("check");
-            long expected = 0;
-            for (CountingWriter writer : writers) {
-                expected += writer.require();
-            }
-            assertEquals(expected, cluster.keys(), "each key on one node");
+        List<Program> programs = List.of(CAIRN, Program.peer(PeerServer.INSTALLED), CAIRN);
+        Cluster cluster =
+                Cluster.create(testbed.add(programs, Presets.cluster(15_000)).start(), 3);
+        RedisCli tool = new RedisCli(cluster, testbed.directory());
+        CountingLoad load = new CountingLoad(testbed);
+        for (int[] move : new int[][] {{0, 1}, {1, 0}, {0, 2}}) {
+            load.awaitWrites();
+            long since = System.nanoTime();
+            tool.reshard(move[0], move[1], MOVED);
+            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since);
+            LOG.info("from={} to={} slots={} millis={}", move[0], move[1], MOVED, millis);
         }
+        abandonMigration(cluster);
+        tool.run("fix");
+        tool.run("rebalance", "--cluster-threshold", "0.1");
+        load.awaitWrites();
+        load.stop();
+        tool.run("check");
+        assertEquals(load.verify(), cluster.keys(), "each key on one node");
     }
 
-    private static void awaitWrites(List<CountingWriter> writers) throws IOException {
-        for (CountingWriter writer : writers) {
-            writer.awaitWrites();
-        }
-    }
-
-    private static void reshard(ProcessCluster cluster, int from, int to) throws IOException, InterruptedException {
-        long since = System.nanoTime();
-        cluster.reshard(from, to, MOVED);
-        long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since);
-        LOG.info("from={} to={} slots={} millis={}", from, to, MOVED, millis);
-    }
-
-    /** A move that was given up half way. */
-    private static void fix(ProcessCluster cluster) throws IOException, InterruptedException {
+    private static void abandonMigration(Cluster cluster) throws IOException {
         int slot = 16_383;
-        try (RespClient target = new RespClient(cluster.port(1));
-                RespClient source = new RespClient(cluster.port(2))) {
-            target.succeed("CLUSTER", "SETSLOT", slot, "IMPORTING", cluster.id(2));
-            source.succeed("CLUSTER", "SETSLOT", slot, "MIGRATING", cluster.id(1));
-        }
-        cluster.tool("fix");
+        cluster.node(1).text("CLUSTER", "SETSLOT", slot, "IMPORTING", cluster.id(2));
+        cluster.node(2).text("CLUSTER", "SETSLOT", slot, "MIGRATING", cluster.id(1));
     }
 }

@@ -1,16 +1,21 @@
 package io.cairn.server.crash;
 
+import static io.cairn.testing.nodes.Program.CAIRN;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.SlotClient;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.DelayingProxy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -22,9 +27,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Migrates large values between two nodes while the connection breaks or a node is killed. Each value stays intact on
@@ -40,8 +46,8 @@ class LargeMoveCrashIT {
     private static final int PARTS = 160;
     private static final int PART_BYTES = 100_000;
 
-    @TempDir
-    Path path;
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     private interface Fault {
         void inject() throws IOException;
@@ -67,21 +73,21 @@ class LargeMoveCrashIT {
         return (byte[]) client.succeed("DUMP", key);
     }
 
-    private static Object migrate(ProcessCluster cluster, String port, String key) throws IOException {
-        try (RespClient client = new RespClient(cluster.port(SOURCE))) {
+    private static Object migrate(Cluster cluster, String port, String key) throws IOException {
+        try (RespClient client = cluster.node(SOURCE).connect()) {
             return client.call("MIGRATE", "127.0.0.1", port, key, 0, 20_000);
         }
     }
 
-    private static Object migrate(ProcessCluster cluster, String key) throws IOException {
-        return migrate(cluster, Integer.toString(cluster.port(TARGET)), key);
+    private static Object migrate(Cluster cluster, String key) throws IOException {
+        return migrate(cluster, Integer.toString(cluster.node(TARGET).port()), key);
     }
 
     /** The reply to a move that meets a fault when a part has arrived, and no more than that. */
-    private static Object migrateHalfway(ProcessCluster cluster, String key, Fault fault) throws IOException {
+    private static Object migrateHalfway(Cluster cluster, String key, Fault fault) throws IOException {
         long others = arrived(cluster);
         AtomicBoolean hasStruck = new AtomicBoolean();
-        try (DelayingProxy road = new DelayingProxy(cluster.port(TARGET))) {
+        try (DelayingProxy road = new DelayingProxy(cluster.node(TARGET).port())) {
             road.passesWhile(() -> hasStruck.get() || arrived(cluster) == others);
             CompletableFuture<Object> reply = CompletableFuture.supplyAsync(() -> {
                 try {
@@ -90,7 +96,7 @@ class LargeMoveCrashIT {
                     return e;
                 }
             });
-            cluster.await("a part has arrived", () -> arrived(cluster) != others);
+            Await.await("a part has arrived", () -> arrived(cluster) != others);
             fault.inject();
             hasStruck.set(true);
             return reply.join();
@@ -99,47 +105,43 @@ class LargeMoveCrashIT {
 
     @AfterEach
     void directoriesAreSound() throws IOException {
-        Soundness.requireAll(path);
+        testbed.stop();
+        Soundness.requireAll(testbed.directory());
     }
 
     @Test
     void interruptedMigrationLeavesTheValueOnTheSource() throws Exception {
-        try (ProcessCluster cluster = new ProcessCluster(
-                path, 60_000, List.of(ProcessCluster.CAIRN, ProcessCluster.CAIRN, ProcessCluster.CAIRN))) {
-            try (RespClient source = new RespClient(cluster.port(SOURCE));
-                    RespClient target = new RespClient(cluster.port(TARGET))) {
-                fill(source);
-                target.succeed("CLUSTER", "SETSLOT", SLOT, "IMPORTING", cluster.id(SOURCE));
-                source.succeed("CLUSTER", "SETSLOT", SLOT, "MIGRATING", cluster.id(TARGET));
-            }
-            cutOff(cluster, KEYS[0], true, () -> {
-                try (RespClient target = new RespClient(cluster.port(TARGET))) {
-                    target.succeed("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
-                }
-            });
-            cutOff(cluster, KEYS[1], false, () -> cluster.kill(TARGET));
-            cutOff(cluster, KEYS[2], false, () -> cluster.kill(SOURCE));
+        Cluster cluster =
+                Cluster.create(testbed.add(2, CAIRN, Presets.cluster(60_000)).start(), 2);
+        try (RespClient source = cluster.node(SOURCE).connect();
+                RespClient target = cluster.node(TARGET).connect()) {
+            fill(source);
+            target.succeed("CLUSTER", "SETSLOT", SLOT, "IMPORTING", cluster.id(SOURCE));
+            source.succeed("CLUSTER", "SETSLOT", SLOT, "MIGRATING", cluster.id(TARGET));
         }
+        cutOff(cluster, KEYS[0], true, () -> {
+            try (RespClient target = cluster.node(TARGET).connect()) {
+                target.succeed("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
+            }
+        });
+        cutOff(cluster, KEYS[1], false, () -> cluster.node(TARGET).kill());
+        cutOff(cluster, KEYS[2], false, () -> cluster.node(SOURCE).kill());
     }
 
-    private static void cutOff(ProcessCluster cluster, String key, boolean mayTryAgain, Fault fault) throws Exception {
+    private static void cutOff(Cluster cluster, String key, boolean mayTryAgain, Fault fault) throws Exception {
         byte[] before;
         Object time;
-        try (RespClient source = new RespClient(cluster.port(SOURCE))) {
+        try (RespClient source = cluster.node(SOURCE).connect()) {
             before = dump(source, key);
             time = source.succeed("PEXPIRETIME", key);
         }
         Object reply = migrateHalfway(cluster, key, fault);
         boolean isMoved = "OK".equals(reply);
         assertEquals(mayTryAgain, isMoved, () -> "the reply was " + reply);
-        for (int node : new int[] {SOURCE, TARGET}) {
-            if (cluster.ask(node, "PING").isEmpty()) {
-                cluster.start(node);
-            }
-        }
-        cluster.awaitWell();
-        try (RespClient source = new RespClient(cluster.port(SOURCE));
-                RespClient target = new RespClient(cluster.port(TARGET))) {
+        cluster.nodes().start();
+        cluster.awaitOk();
+        try (RespClient source = cluster.node(SOURCE).connect();
+                RespClient target = cluster.node(TARGET).connect()) {
             List<String> expected = List.of(KEYS).subList(List.of(KEYS).indexOf(key) + (isMoved ? 1 : 0), KEYS.length);
             assertEquals((long) expected.size(), source.succeed("CLUSTER", "COUNTKEYSINSLOT", SLOT), "none comes back");
             if (!isMoved) {
@@ -170,9 +172,9 @@ class LargeMoveCrashIT {
         private final List<String> wrong = new ArrayList<>();
         private volatile boolean isOver;
 
-        Worker(ProcessCluster cluster) {
+        Worker(Cluster cluster) {
             super("worker");
-            client = new SlotClient(cluster.ports(), 2_000);
+            client = new SlotClient(cluster.nodes().ports(), 2_000);
         }
 
         private static String text(@Nullable Object reply) {
@@ -216,40 +218,42 @@ class LargeMoveCrashIT {
     }
 
     @Test
+    @Tag("full")
     void noAcknowledgedStreamWriteIsLost() throws Exception {
-        try (ProcessCluster cluster = new ProcessCluster(
-                path, 60_000, List.of(ProcessCluster.CAIRN, ProcessCluster.CAIRN, ProcessCluster.CAIRN))) {
-            try (RespClient source = new RespClient(cluster.port(SOURCE));
-                    RespClient target = new RespClient(cluster.port(TARGET))) {
-                fill(source);
-                source.succeed("XGROUP", "SETID", KEYS[1], "readers", "$");
-                target.succeed("CLUSTER", "SETSLOT", SLOT, "IMPORTING", cluster.id(SOURCE));
-                source.succeed("CLUSTER", "SETSLOT", SLOT, "MIGRATING", cluster.id(TARGET));
+        Cluster cluster =
+                Cluster.create(testbed.add(2, CAIRN, Presets.cluster(60_000)).start(), 2);
+        try (RespClient source = cluster.node(SOURCE).connect();
+                RespClient target = cluster.node(TARGET).connect()) {
+            fill(source);
+            source.succeed("XGROUP", "SETID", KEYS[1], "readers", "$");
+            target.succeed("CLUSTER", "SETSLOT", SLOT, "IMPORTING", cluster.id(SOURCE));
+            source.succeed("CLUSTER", "SETSLOT", SLOT, "MIGRATING", cluster.id(TARGET));
+        }
+        Worker worker = new Worker(cluster);
+        worker.start();
+        for (int node : new int[] {TARGET, SOURCE}) {
+            assertNotEquals(
+                    "OK",
+                    migrateHalfway(cluster, KEYS[1], () -> cluster.node(node).kill()));
+            cluster.node(node).start();
+            cluster.awaitOk();
+        }
+        assertEquals("OK", migrate(cluster, KEYS[1]));
+        worker.isOver = true;
+        worker.join();
+        assertEquals(List.of(), worker.wrong);
+        assertFalse(worker.acknowledged.isEmpty());
+        cluster.node(TARGET).kill(); // so that it reads what its log says of the move
+        cluster.node(TARGET).start();
+        cluster.awaitOk();
+        try (RespClient target = cluster.node(TARGET).connect()) {
+            for (String id : worker.added) {
+                target.succeed("ASKING");
+                assertEquals(1, target.list("XRANGE", KEYS[1], id, id).size(), id);
             }
-            Worker worker = new Worker(cluster);
-            worker.start();
-            for (int node : new int[] {TARGET, SOURCE}) {
-                assertNotEquals("OK", migrateHalfway(cluster, KEYS[1], () -> cluster.kill(node)));
-                cluster.start(node);
-                cluster.awaitWell();
-            }
-            assertEquals("OK", migrate(cluster, KEYS[1]));
-            worker.isOver = true;
-            worker.join();
-            assertEquals(List.of(), worker.wrong);
-            assertFalse(worker.acknowledged.isEmpty());
-            cluster.kill(TARGET); // so that it reads what its log says of the move
-            cluster.start(TARGET);
-            cluster.awaitWell();
-            try (RespClient target = new RespClient(cluster.port(TARGET))) {
-                for (String id : worker.added) {
-                    target.succeed("ASKING");
-                    assertEquals(1, target.list("XRANGE", KEYS[1], id, id).size(), id);
-                }
-                for (String id : worker.acknowledged) {
-                    target.succeed("ASKING");
-                    assertEquals(List.of(), target.list("XPENDING", KEYS[1], "readers", id, id, 1), id);
-                }
+            for (String id : worker.acknowledged) {
+                target.succeed("ASKING");
+                assertEquals(List.of(), target.list("XPENDING", KEYS[1], "readers", id, id, 1), id);
             }
         }
     }
@@ -258,8 +262,8 @@ class LargeMoveCrashIT {
         return Arrays.equals((byte[]) name, key.getBytes(StandardCharsets.US_ASCII));
     }
 
-    private static long arrived(ProcessCluster cluster) throws IOException {
-        try (RespClient target = new RespClient(cluster.port(TARGET))) {
+    private static long arrived(Cluster cluster) throws IOException {
+        try (RespClient target = cluster.node(TARGET).connect()) {
             return (Long) target.succeed("CLUSTER", "COUNTKEYSINSLOT", SLOT);
         }
     }

@@ -19,6 +19,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -38,11 +40,13 @@ final class PeersUnderLoadIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
+    @Tag("full")
     void redis70(long seed) throws Exception {
         follow(PeerServer.INSTALLED, seed);
     }
 
     @Seeded(runs = 1, longRuns = 20)
+    @Tag("full")
     void redis80(long seed) throws Exception {
         follow(PeerServer.REDIS_8_0, seed);
     }
@@ -53,11 +57,19 @@ final class PeersUnderLoadIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
+    @Tag("full")
     void valkey81(long seed) throws Exception {
         follow(PeerServer.VALKEY_8_1, seed);
     }
 
-    @Seeded(runs = 1, longRuns = 20, regressions = -5557079676836935722L)
+    /** This seed once exposed a fault. It is a test of its own, so that CI runs no other seed with this peer. */
+    @Test
+    void valkey91WithARegressionSeed() throws Exception {
+        follow(PeerServer.VALKEY_9_1, -5557079676836935722L);
+    }
+
+    @Seeded(runs = 1, longRuns = 20)
+    @Tag("full")
     void valkey91(long seed) throws Exception {
         follow(PeerServer.VALKEY_9_1, seed);
     }

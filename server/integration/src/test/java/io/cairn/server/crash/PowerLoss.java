@@ -2,6 +2,7 @@ package io.cairn.server.crash;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.cairn.testing.nodes.PreloadedLibrary;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

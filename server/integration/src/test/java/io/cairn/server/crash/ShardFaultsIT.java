@@ -1,27 +1,33 @@
 package io.cairn.server.crash;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static io.cairn.testing.nodes.Program.CAIRN;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.cairn.server.crash.FaultyDisk.State;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.FaultyDisk.State;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.NodeGroup;
+import io.cairn.testing.nodes.NumberedKeys;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.StickyClient;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.nodes.TrackingWriter;
 import io.cairn.testing.peer.Await;
-import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * Inflicts one fault after another on a shard of three processes while a client writes. A fault strikes as soon as the
  * primary reports no problem, and lasts until the other two nodes accept writes. No acknowledged write may be lost.
  *
- * <p>A round has every fault once on the primary and once on a replica, in random order. {@code -Dcairn.faults.minutes=N}
- * repeats the rounds for that long. The pauses of the client are logged.
+ * <p>A round has every fault once on the primary and once on a replica, in random order. CI runs a
+ * selection. {@code -Dcairn.faults.minutes=N} repeats the rounds for that long. The pauses of the client are logged.
  */
 class ShardFaultsIT {
     private static final Logger LOG = LoggerFactory.getLogger(ShardFaultsIT.class);
@@ -45,6 +51,9 @@ class ShardFaultsIT {
     private static final int WRITES_PER_PROMOTION = 50;
 
     private static final int SYNCS_PER_PROMOTION = 20;
+
+    /** After about this many syncs, a promotion hangs while it writes its state files. */
+    private static final List<Integer> CI_SYNCS = List.of(11, 12, 13);
 
     private enum Fault {
         HUNG,
@@ -65,20 +74,24 @@ class ShardFaultsIT {
         }
     }
 
-    @TempDir
-    Path directory;
+    /** One event for each way in which a shard reacts to a fault. */
+    private static final List<Event> CI_ROUND = List.of(
+            new Event(Fault.HUNG, true),
+            new Event(Fault.FAILING, true),
+            new Event(Fault.NEARLY_FULL, true),
+            new Event(Fault.REBOOT, true),
+            new Event(Fault.SYNCS_HUNG, false),
+            new Event(Fault.FORGOTTEN, false));
 
-    private final List<FaultyNode> nodes = new ArrayList<>();
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
     private final Map<String, List<Long>> pauses = new TreeMap<>();
-    private ShardWriter writer;
-    private String step = "setup";
+    private NodeGroup nodes;
+    private TrackingWriter writer;
 
     @AfterEach
-    void stop() {
-        if (writer != null) {
-            writer.close();
-        }
-        nodes.forEach(FaultyNode::close);
+    void logPauses() {
         pauses.forEach((event, millis) -> {
             Collections.sort(millis);
             LOG.warn(
@@ -95,12 +108,12 @@ class ShardFaultsIT {
     void twoSoundNodesAcceptWritesAndLoseNone(long seed) throws Exception {
         Random random = new Random(seed);
         createShard();
-        writer = new ShardWriter(nodes.stream().map(node -> node.port).toList());
-        awaitWritesWithout(nodes.get(1), WRITES_PER_REPAIR);
-        List<Event> round = new ArrayList<>();
+        writer.awaitWritesWithout(nodes.get(1), WRITES_PER_REPAIR);
+        List<Event> all = new ArrayList<>();
         for (Fault fault : Fault.values()) {
-            round.addAll(List.of(new Event(fault, true), new Event(fault, false)));
+            all.addAll(List.of(new Event(fault, true), new Event(fault, false)));
         }
+        List<Event> round = new ArrayList<>(Tier.choose(CI_ROUND, all));
         long endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(MINUTES);
         do {
             Collections.shuffle(round, random);
@@ -108,9 +121,6 @@ class ShardFaultsIT {
                 survive(event, random);
             }
         } while (System.nanoTime() - endNanos < 0);
-        step = "the end";
-        awaitHealthyPrimary();
-        writer.close();
         requireAllWrites();
     }
 
@@ -119,151 +129,104 @@ class ShardFaultsIT {
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void twoSoundNodesAcceptWritesWhereverAPromotionHangs() throws Exception {
         createShard();
-        writer = new ShardWriter(nodes.stream().map(node -> node.port).toList());
-        for (int syncs = 0; syncs <= SYNCS_PER_PROMOTION; syncs++) {
-            FaultyNode victim = others(awaitHealthyPrimary()).get(syncs % 2);
-            step = "a hang after " + syncs + " syncs port=" + victim.port;
-            LOG.info("inflicting {}", step);
-            victim.disk.hangAfterSyncs(syncs);
-            victim.call("CLUSTER", "FAILOVER");
-            awaitWritesWithout(victim, WRITES_PER_PROMOTION);
+        for (int syncs : Tier.choose(
+                CI_SYNCS, IntStream.rangeClosed(0, SYNCS_PER_PROMOTION).boxed().toList())) {
+            Node victim = nodes.without(awaitHealthyPrimary()).get(syncs % 2);
+            LOG.info("inflicting a hang after {} syncs node={}", syncs, victim);
+            victim.disk().hangAfterSyncs(syncs);
+            victim.ask("CLUSTER", "FAILOVER");
+            writer.awaitWritesWithout(victim, WRITES_PER_PROMOTION);
             recordPause("fault=hung_promotion");
-            victim.disk.set(State.GOOD);
+            victim.disk().set(State.GOOD);
         }
-        awaitHealthyPrimary();
-        writer.close();
         requireAllWrites();
     }
 
     private void createShard() throws IOException, InterruptedException {
-        for (int i = 0; i < 3; i++) {
-            nodes.add(new FaultyNode(directory));
+        nodes = testbed.add(
+                3, CAIRN, Presets.cluster(2_000, "--min-replicas-to-ack", "1", "--min-free-disk-bytes", "64mb"));
+        for (Node node : nodes) {
+            node.withFaultyDisk();
         }
-        FaultyNode first = nodes.get(0);
-        await("the first node starts", () -> first.call("PING").equals("PONG"));
-        await("it takes the slots", () -> {
-            first.call("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
-            return first.call("CLUSTER", "NODES").contains("0-16383");
-        });
-        String id = id(first);
-        for (FaultyNode replica : others(first)) {
-            meet(replica, List.of(first));
-            await(
-                    "a replica follows",
-                    () -> replica.call("CLUSTER", "REPLICATE", id).equals("OK"));
-        }
+        Cluster.create(nodes.start(), 1);
+        writer = testbed.closeLater(new TrackingWriter(StickyClient.of(nodes, 1_000), new NumberedKeys("key:"), 10));
     }
 
     private void survive(Event event, Random random) throws IOException {
-        FaultyNode primary = awaitHealthyPrimary();
-        FaultyNode victim = event.isOnPrimary() ? primary : others(primary).get(random.nextInt(2));
-        String id = id(victim);
-        step = event + " port=" + victim.port;
-        LOG.info("inflicting {}", step);
-        writer.takeLongestPauseMillis();
+        Node primary = awaitHealthyPrimary();
+        Node victim = event.isOnPrimary() ? primary : nodes.without(primary).get(random.nextInt(2));
+        String id = victim.id();
+        LOG.info("inflicting {} victim={}", event, victim);
+        writer.observe();
         switch (event.fault()) {
             case CRASH, REBOOT, FORGOTTEN -> victim.kill();
-            default -> victim.disk.set(State.valueOf(event.fault().name()));
+            default -> victim.disk().set(State.valueOf(event.fault().name()));
         }
-        awaitWritesWithout(victim, event.isOnPrimary() ? WRITES_PER_REPAIR : WRITES_PER_FAULT);
+        writer.awaitWritesWithout(victim, event.isOnPrimary() ? WRITES_PER_REPAIR : WRITES_PER_FAULT);
         recordPause(event.toString());
 
         if (event.fault() == Fault.REBOOT) {
-            victim.disk.reboot();
+            victim.disk().reboot();
         } else if (event.fault() == Fault.FORGOTTEN) {
             returnAfterForget(victim, id);
         }
-        victim.disk.set(State.GOOD);
-        if (!victim.isRunning()) {
-            victim.start();
-        }
+        victim.disk().set(State.GOOD);
+        victim.revive();
         awaitHealthyPrimary();
         recordPause("fault=repaired");
     }
 
-    private void returnAfterForget(FaultyNode victim, String id) throws IOException {
-        for (FaultyNode other : others(victim)) {
-            await("a node forgets it", () -> {
-                String reply = other.call("CLUSTER", "FORGET", id);
+    private void returnAfterForget(Node victim, String id) throws IOException {
+        for (Node other : nodes.without(victim)) {
+            Await.await("a node forgets it", () -> {
+                String reply = other.ask("CLUSTER", "FORGET", id);
                 return reply.equals("OK") || reply.contains("Unknown node");
             });
         }
-        await(
+        Await.await(
                 "two members remain",
-                () -> others(victim).stream()
-                        .allMatch(node -> node.field("quorum_members").equals("2")));
+                () -> nodes.without(victim).stream()
+                        .allMatch(node -> node.ask("INFO", "replication").contains("quorum_members:2")));
         victim.start();
-        await(
+        Await.await(
                 "it replicates without counting",
-                () -> others(victim).stream()
-                        .anyMatch(node -> node.call("INFO", "replication").contains("reason=not_in_shard")));
-        awaitWritesWithout(victim, WRITES_PER_REPAIR);
-        for (FaultyNode other : others(victim)) {
-            assertFalse(other.field("quorum_members").equals("3") || other.isHealthyPrimary(), this::describe);
+                () -> nodes.without(victim).stream()
+                        .anyMatch(node -> node.ask("INFO", "replication").contains("reason=not_in_shard")));
+        writer.awaitWritesWithout(victim, WRITES_PER_REPAIR);
+        for (Node other : nodes.without(victim)) {
+            assertFalse(other.field("quorum_members").equals("3") || isHealthyPrimary(other), other.info());
         }
-        meet(victim, others(victim));
+        meet(victim, nodes.without(victim));
     }
 
     /** For a minute after CLUSTER FORGET, a node that has yet to meet it makes the others forget it again. */
-    private void meet(FaultyNode newcomer, List<FaultyNode> known) throws IOException {
-        String id = id(newcomer);
-        await("the nodes meet", () -> {
-            known.forEach(node -> node.call("CLUSTER", "MEET", "127.0.0.1", newcomer.port, newcomer.busPort));
+    private void meet(Node newcomer, List<Node> known) throws IOException {
+        String id = newcomer.id();
+        Await.await("the nodes meet", () -> {
+            known.forEach(node -> node.ask("CLUSTER", "MEET", "127.0.0.1", newcomer.port(), newcomer.busPort()));
             TimeUnit.MILLISECONDS.sleep(500);
-            return known.stream().allMatch(node -> node.call("CLUSTER", "NODES").contains(id));
+            return known.stream().allMatch(node -> node.ask("CLUSTER", "NODES").contains(id));
         });
     }
 
-    private String id(FaultyNode node) throws IOException {
-        String[] id = {""};
-        await("a node tells its ID", () -> (id[0] = node.call("CLUSTER", "MYID")).matches("[0-9a-f]{40}"));
-        return id[0];
+    private Node awaitHealthyPrimary() throws IOException {
+        return nodes.awaitOne("a primary reports no problem", ShardFaultsIT::isHealthyPrimary);
     }
 
-    private List<FaultyNode> others(FaultyNode node) {
-        return nodes.stream().filter(other -> other != node).toList();
-    }
-
-    private FaultyNode awaitHealthyPrimary() throws IOException {
-        List<FaultyNode> found = new ArrayList<>();
-        await("a primary reports no problem", () -> {
-            for (FaultyNode node : nodes) {
-                if (node.isHealthyPrimary()) {
-                    return found.add(node);
-                }
-            }
-            TimeUnit.MILLISECONDS.sleep(100);
-            return false;
-        });
-        return found.get(0);
-    }
-
-    private void awaitWritesWithout(FaultyNode victim, int count) throws IOException {
-        long wanted = writer.acknowledgedWithout(victim.port) + count;
-        await("the other nodes accept writes", () -> writer.acknowledgedWithout(victim.port) >= wanted);
+    private static boolean isHealthyPrimary(Node node) {
+        String info = node.ask("INFO", "replication", "health");
+        return info.contains("role:master") && info.contains("ready:1") && !info.contains("problem0");
     }
 
     private void recordPause(String event) {
-        pauses.computeIfAbsent(event, key -> new ArrayList<>()).add(writer.takeLongestPauseMillis());
+        pauses.computeIfAbsent(event, key -> new ArrayList<>())
+                .add(writer.observe().longestPauseMillis());
     }
 
     private void requireAllWrites() throws IOException {
-        BitSet[] missing = {null};
-        await("a primary returns the keys", () -> {
-            try (RespClient client = new RespClient(awaitHealthyPrimary().port)) {
-                missing[0] = writer.missingOn(client);
-            }
-            return missing[0] != null;
-        });
-        assertEquals(new BitSet(), missing[0], "lost writes");
-        LOG.warn("no write was lost acknowledged={}", writer.acknowledgedWithout(0));
-    }
-
-    private void await(String what, Await.Condition condition) throws IOException {
-        Await.await(() -> what + ", " + describe(), condition);
-    }
-
-    private String describe() {
-        return "at " + step + nodes.stream().map(FaultyNode::describe).collect(Collectors.joining());
+        awaitHealthyPrimary();
+        writer.close();
+        writer.assertNoneLost(testbed.closeLater(StickyClient.of(nodes, Await.PATIENCE_MILLIS)));
+        LOG.warn("no write was lost acknowledged={}", writer.acknowledged());
     }
 }

@@ -1,19 +1,27 @@
 package io.cairn.server.crash;
 
+import static io.cairn.testing.nodes.Program.CAIRN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,102 +33,82 @@ import org.slf4j.LoggerFactory;
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class SlotMovesCrashIT {
     private static final Logger LOG = LoggerFactory.getLogger(SlotMovesCrashIT.class);
-    private static final String CAIRN = ProcessCluster.CAIRN;
-    private static final int WRITERS = 2;
+    private static final int PRIMARIES = 3;
     private static final int SLOTS = 500; // a move
 
-    @TempDir
-    Path path;
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     private interface Scenario {
-        void happen(ProcessCluster cluster, List<CountingWriter> writers) throws Exception;
+        void happen(Cluster cluster, CountingLoad load) throws Exception;
     }
 
-    /** Has it happen while clients write, and then looks at all that they wrote. */
-    private void underLoad(List<String> programs, Scenario scenario) throws Exception {
-        try (ProcessCluster cluster = new ProcessCluster(path, 60_000, programs)) {
-            List<CountingWriter> writers = new ArrayList<>();
-            for (int i = 0; i < WRITERS; i++) {
-                writers.add(new CountingWriter(cluster, i));
-            }
-            writers.forEach(Thread::start);
-            try {
-                scenario.happen(cluster, writers);
-                awaitWrites(writers);
-            } finally {
-                for (CountingWriter writer : writers) {
-                    writer.end();
-                }
-            }
-            awaitNoMove(cluster);
-            cluster.awaitInSync();
-            long expected = 0;
-            for (CountingWriter writer : writers) {
-                expected += writer.require();
-                LOG.info("{} waited for {} ms at most", writer.getName(), writer.longestMillis());
-            }
-            long keys = expected;
-            cluster.await("each key is on one node", () -> cluster.keys() == keys);
-        }
+    /** Runs a scenario while clients write, and then checks all their writes. */
+    private void underLoad(List<Program> programs, Scenario scenario) throws Exception {
+        Cluster cluster =
+                Cluster.create(testbed.add(programs, Presets.cluster(60_000)).start(), PRIMARIES);
+        CountingLoad load = new CountingLoad(testbed);
+        scenario.happen(cluster, load);
+        load.awaitWrites();
+        LOG.info("clients={}", load.stop());
+        awaitNoMove(cluster);
+        cluster.nodes().awaitInSync(programs.size() - PRIMARIES);
+        long keys = load.verify();
+        Await.await("each key is on one node", () -> cluster.keys() == keys);
     }
 
-    private static void awaitWrites(List<CountingWriter> writers) throws IOException {
-        for (CountingWriter writer : writers) {
-            writer.awaitWrites();
-        }
+    private static void begin(Cluster cluster, int source, int target, int first) throws IOException {
+        cluster.node(source)
+                .awaitReply(
+                        "OK",
+                        "CLUSTER",
+                        "MIGRATESLOTS",
+                        "SLOTSRANGE",
+                        first,
+                        first + SLOTS - 1,
+                        "NODE",
+                        cluster.id(target));
     }
 
-    private static void begin(ProcessCluster cluster, int source, int target, int first) throws IOException {
-        String last = Integer.toString(first + SLOTS - 1);
-        cluster.await("a move begins", () -> {
-            String reply = cluster.ask(
-                    source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", cluster.id(target));
-            return reply.equals("OK");
-        });
-    }
-
-    private static void awaitNoMove(ProcessCluster cluster) throws IOException, InterruptedException {
-        cluster.awaitWell();
-        for (int i = 0; i < ProcessCluster.PRIMARIES; i++) {
+    private static void awaitNoMove(Cluster cluster) throws IOException {
+        cluster.awaitOk();
+        for (int i = 0; i < PRIMARIES; i++) {
             int node = i;
-            cluster.await(
+            Await.await(
                     "no move is under way on node " + i,
-                    () -> cluster.texts(node, "CLUSTER", "GETSLOTMIGRATIONS").stream()
+                    () -> Stream.of(cluster.node(node)
+                                    .reply("CLUSTER", "GETSLOTMIGRATIONS")
+                                    .split("[\\[\\]]|, "))
                             .noneMatch(word -> word.matches("\\w+ing(-.*)?|failover-.*")));
         }
-        cluster.awaitWell();
+        cluster.awaitOk();
     }
 
-    private static void awaitOwner(ProcessCluster cluster, int node, String slots) throws IOException {
-        for (int i = 0; i < ProcessCluster.PRIMARIES; i++) {
-            int asked = i;
-            cluster.await(
-                    "node " + i + " knows who has " + slots,
-                    () -> cluster.ask(asked, "CLUSTER", "NODES")
-                            .lines()
-                            .anyMatch(line -> line.startsWith(cluster.id(node)) && line.contains(slots)));
+    private static void awaitOwner(Cluster cluster, int node, String slots) throws IOException {
+        for (int i = 0; i < PRIMARIES; i++) {
+            Cluster.awaitView(cluster.node(i), cluster.node(node), line -> line.contains(slots));
         }
     }
 
     /** The first two nodes authenticate to each other as a user with just the permissions that Valkey needs for a migration. */
-    private static void useMinimalPermissions(ProcessCluster cluster) throws IOException {
+    private static void useMinimalPermissions(Cluster cluster) throws IOException {
         for (int node = 0; node < 2; node++) {
             String user = "ACL SETUSER mover on >pw +cluster|syncslots +select +@write ~*";
-            assertEquals("OK", cluster.ask(node, (Object[]) user.split(" ")));
-            assertEquals("OK", cluster.ask(node, "CONFIG", "SET", "masteruser", "mover", "masterauth", "pw"));
+            assertEquals("OK", cluster.node(node).reply((Object[]) user.split(" ")));
+            assertEquals("OK", cluster.node(node).reply("CONFIG", "SET", "masteruser", "mover", "masterauth", "pw"));
         }
     }
 
     /** Slots go from the first node to the second, and back. */
-    private void thereAndBack(String... programs) throws Exception {
-        underLoad(List.of(programs), (cluster, writers) -> {
+    private void thereAndBack(Program... programs) throws Exception {
+        underLoad(List.of(programs), (cluster, load) -> {
             useMinimalPermissions(cluster);
-            for (int round = 0; round < 2; round++) {
-                awaitWrites(writers);
+            for (int round = 0; round < Tier.choose(1, 2); round++) {
+                load.awaitWrites();
                 begin(cluster, 0, 1, 0);
                 begin(cluster, 0, 1, SLOTS);
                 awaitOwner(cluster, 1, " 0-999");
-                awaitWrites(writers);
+                load.awaitWrites();
                 begin(cluster, 1, 0, 0);
                 awaitOwner(cluster, 0, " 0-499");
                 begin(cluster, 1, 0, SLOTS);
@@ -131,48 +119,47 @@ class SlotMovesCrashIT {
 
     @AfterEach
     void directoriesAreSound() throws IOException {
-        Soundness.requireAll(path);
+        testbed.stop();
+        Soundness.requireAll(testbed.directory());
     }
 
     @Test
+    @Tag("full")
     void betweenCairns() throws Exception {
         thereAndBack(CAIRN, CAIRN, CAIRN, CAIRN, CAIRN);
     }
 
     @Test
     void betweenCairnAndValkey() throws Exception {
-        thereAndBack(CAIRN, PeerServer.VALKEY_9_1.program(), CAIRN);
+        thereAndBack(CAIRN, Program.peer(PeerServer.VALKEY_9_1), CAIRN);
     }
 
     @Test
+    @Tag("full")
     void whileReplicasAreReal() throws Exception {
-        thereAndBack(CAIRN, CAIRN, CAIRN, PeerServer.INSTALLED.program(), PeerServer.VALKEY_9_1.program());
+        thereAndBack(CAIRN, CAIRN, CAIRN, Program.peer(PeerServer.INSTALLED), Program.peer(PeerServer.VALKEY_9_1));
     }
 
     /** At any moment of a move one of its nodes is killed, or both are. */
-    private void kill(long seed, boolean killsSource, boolean killsTarget, String... programs) throws Exception {
+    private void kill(long seed, boolean killsSource, boolean killsTarget, Program... programs) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
-        underLoad(List.of(programs), (cluster, writers) -> {
-            for (int round = 0; round < 5; round++) {
-                awaitWrites(writers);
+        underLoad(List.of(programs), (cluster, load) -> {
+            for (int round = 0; round < Tier.choose(3, 5); round++) {
+                load.awaitWrites();
                 begin(cluster, 0, 1, round * SLOTS);
                 TimeUnit.MICROSECONDS.sleep(random.nextInt(random.nextBoolean() ? 100_000 : 800_000));
                 boolean both = killsSource && killsTarget;
                 int which = both ? random.nextInt(3) : killsSource ? 0 : 1;
                 for (int node = 0; node < 2; node++) {
                     if (which == node || which == 2) {
-                        cluster.kill(node);
+                        cluster.node(node).kill();
                     }
                 }
-                for (int node = 0; node < 2; node++) {
-                    if (which == node || which == 2) {
-                        cluster.start(node);
-                    }
-                }
+                cluster.nodes().start();
                 awaitNoMove(cluster);
-                LOG.info("round={} killed={}\n{}", round, which, cluster.ask(2, "CLUSTER", "NODES"));
+                LOG.info("round={} killed={}\n{}", round, which, cluster.node(2).ask("CLUSTER", "NODES"));
             }
-            assertEquals(3, List.of(0, 1, 2).stream().filter(cluster::isPrimary).count());
+            assertEquals(3, cluster.nodes().stream().filter(Node::isPrimary).count());
         });
     }
 
@@ -182,12 +169,14 @@ class SlotMovesCrashIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
+    @Tag("full")
     void theSourceIsKilled(long seed) throws Exception {
-        kill(seed, true, false, CAIRN, PeerServer.VALKEY_9_1.program(), CAIRN);
+        kill(seed, true, false, CAIRN, Program.peer(PeerServer.VALKEY_9_1), CAIRN);
     }
 
     @Seeded(runs = 1, longRuns = 20)
+    @Tag("full")
     void theTargetIsKilled(long seed) throws Exception {
-        kill(seed, false, true, PeerServer.VALKEY_9_1.program(), CAIRN, CAIRN);
+        kill(seed, false, true, Program.peer(PeerServer.VALKEY_9_1), CAIRN, CAIRN);
     }
 }
