@@ -1,5 +1,6 @@
 package io.cairn.server.partition;
 
+import io.cairn.testing.nodes.NodeGroup;
 import java.io.IOException;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -12,6 +13,12 @@ import org.slf4j.LoggerFactory;
  * <p><i>Confined to the test's thread.</i>
  */
 final class Faults {
+    /** The primary and its replicas are the first nodes, and the others decide about failovers. */
+    static final int MEMBERS = 3;
+
+    /** The time after which an unreachable node is considered down. */
+    static final int TIMEOUT_MILLIS = 1_000;
+
     private static final Logger LOG = LoggerFactory.getLogger(Faults.class);
 
     /** The ways in which a node fails. */
@@ -24,13 +31,15 @@ final class Faults {
         SEND_NOTHING
     }
 
-    private final Shard shard;
+    private final NodeGroup nodes;
+    private final boolean isCluster;
     private final Network network;
     private final Random random;
     private int round;
 
-    Faults(Shard shard, Network network, Random random) {
-        this.shard = shard;
+    Faults(NodeGroup nodes, boolean isCluster, Network network, Random random) {
+        this.nodes = nodes;
+        this.isCluster = isCluster;
         this.network = network;
         this.random = random;
     }
@@ -41,12 +50,12 @@ final class Faults {
      */
     void inject(int primary) throws IOException, InterruptedException {
         Kind kind = Kind.values()[round++ % Kind.values().length];
-        int lagging = (primary + 1 + random.nextInt(2)) % Shard.NODES;
-        int other = Shard.NODES - primary - lagging;
+        int lagging = (primary + 1 + random.nextInt(2)) % MEMBERS;
+        int other = MEMBERS - primary - lagging;
         boolean lags = random.nextBoolean();
         int otherFault = random.nextInt(8);
         // A cluster node that can still open connections counts as alive, so waiting for a promotion would be in vain.
-        boolean staysAlive = kind == Kind.ACCEPT_NOTHING && shard.setup().isCluster();
+        boolean staysAlive = kind == Kind.ACCEPT_NOTHING && isCluster;
         boolean isBrief = staysAlive || (round > 1 && random.nextInt(6) == 0);
         LOG.info(
                 "fault={} primary={} lagging={} other-fault={} brief={}",
@@ -62,38 +71,40 @@ final class Faults {
         }
         fail(primary, kind);
         switch (otherFault) {
-            case 0 -> shard.host(other).kill();
-            case 1 -> shard.host(other).suspend();
+            case 0 -> nodes.get(other).kill();
+            case 1 -> nodes.get(other).suspend();
             case 2 -> network.dropPackets(lagging, other);
             default -> {}
         }
         if (otherFault <= 2) {
-            pause(Shard.TIMEOUT_MILLIS, 3 * Shard.TIMEOUT_MILLIS);
-            shard.host(other).start();
+            pause(TIMEOUT_MILLIS, 3 * TIMEOUT_MILLIS);
+            nodes.get(other).revive();
             network.heal(other);
             fail(primary, kind); // Restores the rules that healing has removed.
         }
         if (isBrief) {
-            pause(Shard.TIMEOUT_MILLIS, 3 * Shard.TIMEOUT_MILLIS);
+            pause(TIMEOUT_MILLIS, 3 * TIMEOUT_MILLIS);
         } else {
             awaitPromotion(lagging, other);
             pause(0, 300);
         }
         network.heal();
-        shard.start();
+        nodes.revive();
     }
 
     /**
      * Waits until one of the replicas is promoted, but not indefinitely: a shard may rightly wait for the old primary.
      */
     private void awaitPromotion(int one, int other) throws InterruptedException {
-        for (int i = 0; i < 300 && !shard.isPrimary(one) && !shard.isPrimary(other); i++) {
-            TimeUnit.MILLISECONDS.sleep(Shard.TIMEOUT_MILLIS / 10);
+        for (int i = 0;
+                i < 300 && !nodes.get(one).isPrimary() && !nodes.get(other).isPrimary();
+                i++) {
+            TimeUnit.MILLISECONDS.sleep(TIMEOUT_MILLIS / 10);
         }
     }
 
     private void fail(int node, Kind kind) throws IOException {
-        for (int host = 0; host < shard.setup().hosts(); host++) {
+        for (int host = 0; host < nodes.size(); host++) {
             if (host != node && (kind == Kind.ISOLATE || kind == Kind.RECEIVE_NOTHING)) {
                 network.dropPackets(host, node);
             }
@@ -105,9 +116,9 @@ final class Faults {
             }
         }
         if (kind == Kind.KILL) {
-            shard.host(node).kill();
+            nodes.get(node).kill();
         } else if (kind == Kind.SUSPEND) {
-            shard.host(node).suspend();
+            nodes.get(node).suspend();
         }
     }
 

@@ -1,25 +1,32 @@
 package io.cairn.server.partition;
 
+import static io.cairn.testing.nodes.Program.CAIRN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.partition.RelayedShard.Node;
-import io.cairn.server.partition.RelayedShard.Setup;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.history.RegisterHistory;
 import io.cairn.testing.history.Request;
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Links;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.NodeGroup;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.Sentinels;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.PeerServer;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.io.CleanupMode;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,16 +53,30 @@ final class LinearizabilityIT {
         boolean isReached(int failovers);
     }
 
-    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    Path directory;
+    /** Who decides a failover. */
+    private enum Setup {
+        /** One Sentinel of Redis. */
+        SENTINEL,
+        /** The members of the only shard. */
+        ONE_SHARD,
+        /** The primaries of two further shards. */
+        THREE_SHARDS
+    }
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     private Random random;
-    private RelayedShard shard;
+    private Setup setup;
+    private NodeGroup members;
+    private NodeGroup voters;
+    private Links links;
     private RegisterHistory history;
     private final AtomicInteger round = new AtomicInteger();
     private volatile boolean isRunning;
 
     @Seeded(runs = 1, longRuns = 10)
+    @Tag("full")
     void sentinelGroup(long seed) throws Exception {
         check(Setup.SENTINEL, seed);
     }
@@ -66,34 +87,104 @@ final class LinearizabilityIT {
     }
 
     @Seeded(runs = 1, longRuns = 10)
+    @Tag("full")
     void clusterOfThreeShards(long seed) throws Exception {
         check(Setup.THREE_SHARDS, seed);
     }
 
-    private void check(Setup setup, long seed) throws Exception {
+    private void check(Setup chosen, long seed) throws Exception {
         random = new Random(seed);
-        try (RelayedShard created = new RelayedShard(setup, directory)) {
-            shard = created;
-            shard.create();
-            record(List.of(Fault.values()), failovers -> failovers == FAILOVERS);
-            assertEquals(List.of(), history.violations());
-            assertTrue(history.reads() > 0, "reads were answered");
+        setup = chosen;
+        if (setup == Setup.SENTINEL) {
+            createSentinelGroup();
+        } else {
+            createCluster();
+        }
+        assertEquals(List.of(), record(List.of(Fault.values()), failovers -> failovers == FAILOVERS));
+        assertTrue(history.reads() > 0, "reads were answered");
 
-            for (Node node : shard.members()) {
-                node.host.await("OK", "CONFIG", "SET", "linearizable-reads", "no");
-            }
-            record(
-                    List.of(Fault.PARTITION),
-                    failovers -> failovers == 10 || !history.violations().isEmpty());
-            assertFalse(history.violations().isEmpty(), "no stale read was found with the directive off");
+        for (Node node : members) {
+            node.awaitReply("OK", "CONFIG", "SET", "linearizable-reads", "no");
+        }
+        List<?> violations = record(
+                List.of(Fault.PARTITION),
+                failovers -> failovers == 10 || !history.violations().isEmpty());
+        assertFalse(violations.isEmpty(), "no stale read was found with the directive off");
+    }
+
+    private void addMembers() throws IOException {
+        members = testbed.add(
+                3, Program.main(SteppedServer.class), "--min-replicas-to-ack", "1", "--linearizable-reads", "yes");
+        members.forEach(Node::withConfigFile);
+    }
+
+    private void createSentinelGroup() throws IOException {
+        addMembers();
+        links = testbed.closeLater(new Links(members));
+        voters = testbed.add(1, Program.sentinel(PeerServer.REDIS_8_6));
+        testbed.nodes().start();
+        Node primary = members.get(0);
+        for (Node replica : members.without(primary)) {
+            replica.follow(primary);
+            replica.text("CONFIG", "REWRITE");
+        }
+        primary.awaitInfo("counting_replicas:2");
+        Sentinels sentinels = new Sentinels(voters);
+        sentinels.shortenPeriods(500);
+        sentinels.monitor(primary, "down-after-milliseconds", 1_000, "failover-timeout", 5_000, "parallel-syncs", 2);
+    }
+
+    private void createCluster() throws IOException {
+        addMembers();
+        voters = testbed.add(setup == Setup.THREE_SHARDS ? 2 : 0, CAIRN);
+        for (Node node : testbed.nodes()) {
+            node.with(Presets.cluster(1_000, "--cluster-allow-replica-migration", "no"));
+            // Otherwise the node timeout hides most stale reads, which would leave little to check.
+            node.with("--cluster-allow-reads-when-down", "yes");
+        }
+        links = testbed.closeLater(new Links(testbed.nodes()));
+        Node primary = members.get(0);
+        // The last primary gets the slot of the keys.
+        Cluster.join(testbed.nodes().start(), voters.plus(List.of(primary)).toArray(Node[]::new));
+        for (Node replica : members.without(primary)) {
+            replica.awaitReply("OK", "CLUSTER", "REPLICATE", primary.id());
         }
     }
 
-    /** Records a new history, of new keys, while the faults occur in turn. */
-    private void record(List<Fault> faults, Goal goal) throws Exception {
+    /** Waits until one primary has both replicas as members and all nodes agree, and returns that primary. */
+    private Node awaitHealthy() throws IOException {
+        return members.awaitOne(
+                "a healthy shard",
+                node -> leadsAll(node)
+                        && members.without(node).stream().noneMatch(LinearizabilityIT::leadsAll)
+                        && isAgreed(node));
+    }
+
+    private static boolean leadsAll(Node node) {
+        String info = node.ask("INFO", "replication");
+        return info.contains("counting_replicas:2") && info.contains("quorum_changing:0");
+    }
+
+    private boolean isAgreed(Node primary) {
+        if (setup == Setup.SENTINEL) {
+            String replicas = voters.get(0).ask("SENTINEL", "REPLICAS", Sentinels.NAME);
+            return new Sentinels(voters).agreeOn(primary)
+                    && replicas.split(" flags, slave,", -1).length == members.size();
+        }
+        String rule = "cluster_failover_voters:" + (setup == Setup.ONE_SHARD ? "members" : "primaries");
+        return testbed.nodes().stream().allMatch(node -> {
+            String view = node.ask("CLUSTER", "NODES");
+            return !view.contains("fail")
+                    && view.lines().filter(line -> line.contains("slave")).count() == members.size() - 1
+                    && node.ask("CLUSTER", "INFO").contains(rule);
+        });
+    }
+
+    /** Records a new history, of new keys, while the faults occur in turn, and returns its violations. */
+    private List<?> record(List<Fault> faults, Goal goal) throws Exception {
         history = new RegisterHistory();
         round.addAndGet(2);
-        Node primary = shard.awaitHealthy();
+        Node primary = awaitHealthy();
         isRunning = true;
         List<FutureTask<Void>> clients = new ArrayList<>();
         for (int i = 0; i < CLIENTS; i++) {
@@ -112,7 +203,9 @@ final class LinearizabilityIT {
         for (FutureTask<Void> client : clients) {
             client.get();
         }
-        LOG.warn("setup={} failovers={} {} violations={}", shard.setup(), failovers, history, history.violations());
+        List<?> violations = history.violations();
+        LOG.warn("setup={} failovers={} {} violations={}", setup, failovers, history, violations);
+        return violations;
     }
 
     /** A key lives for two rounds, which bounds the number of its writes with an unknown outcome. */
@@ -124,7 +217,7 @@ final class LinearizabilityIT {
     private Void runClient(Random own) throws InterruptedException {
         String seen = null;
         while (isRunning) {
-            int port = shard.members().get(own.nextInt(shard.members().size())).port;
+            int port = members.get(own.nextInt(members.size())).port();
             boolean onlyReads = own.nextInt(4) == 0;
             try (RegisterConnection connection = new RegisterConnection(port, REPLY_MILLIS, history, own)) {
                 while (isRunning) {
@@ -143,21 +236,22 @@ final class LinearizabilityIT {
     /** Returns the primary after the failover. */
     private Node failOver(Node old, Fault fault) throws IOException, InterruptedException {
         round.incrementAndGet();
-        List<Node> replicas = new ArrayList<>(shard.members());
+        List<Node> replicas = new ArrayList<>(members);
         replicas.remove(old);
-        stepClock(shard.members().get(random.nextInt(shard.members().size())));
+        stepClock(members.get(random.nextInt(members.size())));
         TimeUnit.MILLISECONDS.sleep(random.nextInt(100, 300));
         stepClock(old);
-        try (RegisterConnection reader = new RegisterConnection(old.port, Await.PATIENCE_MILLIS, history, random);
-                RegisterConnection writer = new RegisterConnection(old.port, Await.PATIENCE_MILLIS, history, random)) {
+        try (RegisterConnection reader = new RegisterConnection(old.port(), Await.PATIENCE_MILLIS, history, random);
+                RegisterConnection writer =
+                        new RegisterConnection(old.port(), Await.PATIENCE_MILLIS, history, random)) {
             switch (fault) {
-                case PARTITION -> shard.isolate(old);
-                case PAUSE -> old.host.suspend();
-                case KILL -> old.host.kill();
+                case PARTITION -> links.isolate(old);
+                case PAUSE -> old.suspend();
+                case KILL -> old.kill();
             }
             // The old primary holds reads of the other keys anyway, because their last writes are in doubt.
             String key = "{a}quiet" + round.get();
-            shard.await("a write on a successor", () -> replicas.stream().anyMatch(node -> writes(node, key)));
+            Await.await("a write on a successor", () -> replicas.stream().anyMatch(node -> writes(node, key)));
 
             // The old primary lacks that write, so there the read finds nothing and the comparison fails.
             List<RegisterConnection.Pending> stale = fault == Fault.KILL
@@ -165,7 +259,8 @@ final class LinearizabilityIT {
                     : List.of(
                             reader.send(Request.read(key)), writer.send(Request.compareAndSet(key, WRITTEN, "later")));
             TimeUnit.MILLISECONDS.sleep(random.nextInt(200, 400));
-            shard.heal();
+            links.heal();
+            members.revive();
             for (RegisterConnection.Pending request : stale) {
                 try {
                     request.await();
@@ -174,16 +269,16 @@ final class LinearizabilityIT {
                 }
             }
         }
-        return shard.awaitHealthy();
+        return awaitHealthy();
     }
 
     private void stepClock(Node node) throws IOException {
         long max = random.nextBoolean() ? 1000 : TimeUnit.DAYS.toMillis(1);
-        node.host.input(Long.toString(random.nextLong(-max, max)));
+        node.input(Long.toString(random.nextLong(-max, max)));
     }
 
     private boolean writes(Node node, String key) {
-        try (RegisterConnection connection = new RegisterConnection(node.port, 10 * REPLY_MILLIS, history, random)) {
+        try (RegisterConnection connection = new RegisterConnection(node.port(), 10 * REPLY_MILLIS, history, random)) {
             connection.send(Request.write(key, WRITTEN)).await();
             return true;
         } catch (IOException e) {
