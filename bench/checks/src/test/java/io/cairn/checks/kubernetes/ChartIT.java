@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonObject;
 import io.cairn.server.tls.ClientTls;
+import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.peer.S3Server;
@@ -71,13 +72,13 @@ class ChartIT {
                     Map.of("AWS_ACCESS_KEY_ID", S3Server.ACCESS_KEY, "AWS_SECRET_ACCESS_KEY", S3Server.SECRET_KEY));
             release.apply(
                     "mode=standalone", "auth.secretName=auth", "backup.url=" + s3.url("db"), "backup.secretName=s3");
-            try (Writer writer = new Writer(release, SocketFactory.getDefault(), PASSWORD)) {
+            try (Application writer = new Application(release, SocketFactory.getDefault(), PASSWORD)) {
                 upgrade(release, writer);
                 restartAll(release, writer);
                 Pod pod = writer.primary();
                 // The status is also ok before the first base backup, which each of the restarts may have cancelled.
                 Await.await(() -> "a base backup\n" + release, () -> {
-                    String info = Writer.text(writer.call(pod, "INFO", "persistence"));
+                    String info = Endpoint.format(writer.call(pod, "INFO", "persistence"));
                     return info.contains("backup_last_status:ok") && !info.contains("backup_last_time:0");
                 });
                 Object archived = writer.call(pod, "BACKUP", "FLUSH");
@@ -91,7 +92,7 @@ class ChartIT {
     @Test
     void sentinelGroupLosesNoWrite() throws Exception {
         try (Release release = new Release(api, "sentinel", directory);
-                Writer writer = install(release, "mode=sentinel")) {
+                Application writer = install(release, "mode=sentinel")) {
             upgrade(release, writer);
             restartAll(release, writer);
             deletePrimaryVolume(release, writer);
@@ -101,7 +102,8 @@ class ChartIT {
             release.startAndStopPods();
             release.awaitReady();
             for (Pod sentinel : release.pods("sentinel")) {
-                Await.awaitText("slaves=2,sentinels=3", () -> Writer.text(writer.call(sentinel, "INFO", "sentinel")));
+                Await.awaitText(
+                        "slaves=2,sentinels=3", () -> Endpoint.format(writer.call(sentinel, "INFO", "sentinel")));
             }
         }
     }
@@ -109,7 +111,7 @@ class ChartIT {
     @Test
     void clusterLosesNoWrite() throws Exception {
         try (Release release = new Release(api, "cluster", directory);
-                Writer writer = install(release, "mode=cluster")) {
+                Application writer = install(release, "mode=cluster")) {
             upgrade(release, writer);
             restartAll(release, writer);
             deletePrimaryVolume(release, writer);
@@ -120,7 +122,7 @@ class ChartIT {
     @Test
     void changingTheNumberOfShardsLosesNoWrite() throws Exception {
         try (Release release = new Release(api, "shards", directory);
-                Writer writer = installWithoutTls(release, "shards=2")) {
+                Application writer = installWithoutTls(release, "shards=2")) {
             awaitCluster(release, writer, 2);
 
             // While the shard cannot be drained, Helm must not remove it.
@@ -147,11 +149,11 @@ class ChartIT {
         String[] settings = shards == 1 ? new String[0] : new String[] {"shards=2", "restore.archives[1]=none"};
         try (S3Server s3 = new S3Server(Files.createDirectory(directory.resolve("s3")));
                 Release release = new Release(api, "restore", directory);
-                Writer writer = restore(release, s3, settings)) {
+                Application writer = restore(release, s3, settings)) {
             awaitCluster(release, writer, shards);
             seedReplica(release, writer, "cairn-shard0-2");
             Pod first = release.pod("cairn-shard0-0");
-            assertEquals("value", Writer.text(writer.call(first, "GET", RESTORED_KEY)));
+            assertEquals("value", Endpoint.format(writer.call(first, "GET", RESTORED_KEY)));
             assertEquals("OK", writer.call(first, "SET", RESTORED_KEY, "newer"));
 
             release.kill(first.name);
@@ -163,7 +165,7 @@ class ChartIT {
             writer.verify();
             Pod replaced = release.pod(first.name);
             writer.call(replaced, "READONLY");
-            Await.awaitText("newer", () -> Writer.text(writer.call(replaced, "GET", RESTORED_KEY)));
+            Await.awaitText("newer", () -> Endpoint.format(writer.call(replaced, "GET", RESTORED_KEY)));
         }
     }
 
@@ -172,7 +174,7 @@ class ChartIT {
         try (Release release = new Release(api, "rollback", directory)) {
             Program helm = release.attempt("auth.secretName=auth"); // The pods of this revision need not run.
             assertEquals(0, helm.awaitExit(), helm::toString);
-            try (Writer writer = installWithoutTls(release, "nodesPerShard=4")) {
+            try (Application writer = installWithoutTls(release, "nodesPerShard=4")) {
                 refusesRollback(release, writer);
             }
         }
@@ -185,7 +187,7 @@ class ChartIT {
     void restoredReleaseFollowsAllProcedures(String mode) throws Exception {
         try (S3Server s3 = new S3Server(Files.createDirectory(directory.resolve("s3")));
                 Release release = new Release(api, "all-" + mode, directory);
-                Writer writer = restore(release, s3, "mode=" + mode)) {
+                Application writer = restore(release, s3, "mode=" + mode)) {
             if (!mode.equals("standalone")) {
                 seedReplica(release, writer, release.pods("server").get(2).name);
                 loseTwoVolumes(release, writer, true);
@@ -201,18 +203,18 @@ class ChartIT {
             release.apply("auth.secondSecretName=");
             writer.verify();
             for (String pod : release.podNames()) {
-                String reply = Writer.text(writer.call(release.pod(pod), "AUTH", PASSWORD));
+                String reply = Endpoint.format(writer.call(release.pod(pod), "AUTH", PASSWORD));
                 assertTrue(reply.contains("WRONGPASS"), reply);
             }
             if (!mode.equals("standalone")) {
                 deletePrimaryVolume(release, writer);
             }
-            assertEquals("value", Writer.text(writer.call(writer.primary(), "GET", RESTORED_KEY)));
+            assertEquals("value", Endpoint.format(writer.call(writer.primary(), "GET", RESTORED_KEY)));
         }
     }
 
     /** Installs the chart from a backup in a bucket. The key and a JVM option reach the pods through the extra values. */
-    private Writer restore(Release release, S3Server s3, String... settings) throws IOException {
+    private Application restore(Release release, S3Server s3, String... settings) throws IOException {
         try (RunningServer source = RunningServer.start();
                 RespClient client = new RespClient(source.port())) {
             client.succeed("SET", RESTORED_KEY, "value");
@@ -242,11 +244,11 @@ class ChartIT {
         for (Program container : List.of(first.inits().get(0), first.main())) {
             assertTrue(Files.readString(container.log()).contains("+PrintCommandLineFlags"), container::toString);
         }
-        return new Writer(release, SocketFactory.getDefault(), PASSWORD);
+        return new Application(release, SocketFactory.getDefault(), PASSWORD);
     }
 
     /** Replaces the volume of a replica of the first pod, which must then get its data from the bucket. */
-    private static void seedReplica(Release release, Writer writer, String name) throws IOException {
+    private static void seedReplica(Release release, Application writer, String name) throws IOException {
         Pod primary = release.pods("server").get(0);
         Await.await("a base backup", () -> writer.call(primary, "BACKUP", "FLUSH") instanceof Long);
         release.kill(name);
@@ -256,16 +258,16 @@ class ChartIT {
         Pod replica = release.pod(name);
         Program seed = replica.inits().get(1);
         assertTrue(seed.toString().contains(" keys of "), seed::toString);
-        String info = Writer.text(writer.call(replica, "INFO", "replication"));
+        String info = Endpoint.format(writer.call(replica, "INFO", "replication"));
         assertEquals("0", Await.field(info, "link_full_resyncs"), info);
         for (String field : List.of("counting_replicas:2", "quorum_members:3", "quorum_changing:0")) {
-            Await.awaitText(field, () -> Writer.text(writer.call(primary, "INFO", "replication")));
+            Await.awaitText(field, () -> Endpoint.format(writer.call(primary, "INFO", "replication")));
         }
         writer.verify();
     }
 
     /** The replica fails first, so the survivor has every acknowledged write. */
-    private static void loseTwoVolumes(Release release, Writer writer, boolean keepsPrimary) throws IOException {
+    private static void loseTwoVolumes(Release release, Application writer, boolean keepsPrimary) throws IOException {
         Pod primary = awaitThreeMembers(writer);
         List<Pod> replicas = new ArrayList<>(release.pods("server"));
         replicas.remove(primary);
@@ -278,7 +280,7 @@ class ChartIT {
         if (keepsPrimary || !release.pods("sentinel").isEmpty()) {
             Await.awaitText("OK", () -> {
                 try {
-                    return Writer.text(writer.call(survivor, "QUORUM", "FORCE"));
+                    return Endpoint.format(writer.call(survivor, "QUORUM", "FORCE"));
                 } catch (IOException e) {
                     return e.toString(); // Sentinel disconnects the clients of a node that it promotes.
                 }
@@ -293,8 +295,9 @@ class ChartIT {
     }
 
     /** The first revision has three nodes, and the present one four. */
-    private static void refusesRollback(Release release, Writer writer) throws IOException {
-        Await.awaitText("quorum_members:4", () -> Writer.text(writer.call(writer.primary(), "INFO", "replication")));
+    private static void refusesRollback(Release release, Application writer) throws IOException {
+        Await.awaitText(
+                "quorum_members:4", () -> Endpoint.format(writer.call(writer.primary(), "INFO", "replication")));
         Program helm = release.rollBack(1);
         assertNotEquals(0, helm.awaitExit(), helm::toString);
         assertTrue(helm.toString().contains("cairn-check-members"), helm::toString);
@@ -303,7 +306,7 @@ class ChartIT {
         }
     }
 
-    private static void rollBackToFewerNodes(Release release, Writer writer) throws IOException {
+    private static void rollBackToFewerNodes(Release release, Application writer) throws IOException {
         release.apply("nodesPerShard=4");
         refusesRollback(release, writer);
         Pod surplus = release.pods("server").get(3);
@@ -426,7 +429,7 @@ class ChartIT {
     }
 
     /** Installs the chart with a password and mutual TLS, and starts writing. */
-    private Writer install(Release release, String setting) throws Exception {
+    private Application install(Release release, String setting) throws Exception {
         TestAuthority authority = new TestAuthority("CA");
         TestAuthority.Issued issued = authority.issue("cairn");
         authority.write(directory, "tls", issued);
@@ -437,25 +440,25 @@ class ChartIT {
         SocketFactory sockets = ClientTls.context(
                         directory + "/ca.crt", "", directory + "/tls.crt", directory + "/tls.key", false)
                 .getSocketFactory();
-        return new Writer(release, sockets, PASSWORD);
+        return new Application(release, sockets, PASSWORD);
     }
 
-    private static Writer installWithoutTls(Release release, String setting) throws IOException {
+    private static Application installWithoutTls(Release release, String setting) throws IOException {
         release.createSecret("auth", Map.of("password", PASSWORD));
         release.apply(setting, "auth.secretName=auth");
-        return new Writer(release, SocketFactory.getDefault(), PASSWORD);
+        return new Application(release, SocketFactory.getDefault(), PASSWORD);
     }
 
-    private static void upgrade(Release release, Writer writer) throws IOException {
+    private static void upgrade(Release release, Application writer) throws IOException {
         writer.verify();
         release.apply("config=memory-budget 256mb\nmaxclients 777");
         for (Pod pod : release.pods("server")) {
-            assertEquals("777", Writer.text(((List<?>) writer.call(pod, "CONFIG", "GET", "maxclients")).get(1)));
+            assertEquals("777", Endpoint.format(((List<?>) writer.call(pod, "CONFIG", "GET", "maxclients")).get(1)));
         }
         writer.verify();
     }
 
-    private static void restartAll(Release release, Writer writer) throws IOException {
+    private static void restartAll(Release release, Application writer) throws IOException {
         for (String pod : release.podNames()) {
             release.kill(pod);
         }
@@ -465,7 +468,7 @@ class ChartIT {
     }
 
     /** The empty pod returns at once, which is the dangerous case: no failover has happened yet. */
-    private static void deletePrimaryVolume(Release release, Writer writer) throws IOException {
+    private static void deletePrimaryVolume(Release release, Application writer) throws IOException {
         Pod primary = awaitThreeMembers(writer);
         release.kill(primary.name);
         release.deleteVolume(primary.name);
@@ -475,18 +478,18 @@ class ChartIT {
         awaitThreeMembers(writer);
     }
 
-    private static Pod awaitThreeMembers(Writer writer) throws IOException {
+    private static Pod awaitThreeMembers(Application writer) throws IOException {
         for (String field : List.of("counting_replicas:2", "quorum_members:3", "quorum_changing:0")) {
-            Await.awaitText(field, () -> Writer.text(writer.call(writer.primary(), "INFO", "replication")));
+            Await.awaitText(field, () -> Endpoint.format(writer.call(writer.primary(), "INFO", "replication")));
         }
         return writer.primary();
     }
 
-    private static void awaitCluster(Release release, Writer writer, int shards) throws IOException {
+    private static void awaitCluster(Release release, Application writer, int shards) throws IOException {
         assertEquals(3 * shards, release.pods("server").size());
         for (Pod pod : release.pods("server")) {
             for (String field : List.of("cluster_known_nodes:" + 3 * shards, "cluster_size:" + shards)) {
-                Await.awaitText(field, () -> Writer.text(writer.call(pod, "CLUSTER", "INFO")));
+                Await.awaitText(field, () -> Endpoint.format(writer.call(pod, "CLUSTER", "INFO")));
             }
         }
         writer.verify();

@@ -1,50 +1,36 @@
 package io.cairn.checks.kubernetes;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
+import io.cairn.testing.nodes.Client;
+import io.cairn.testing.nodes.Endpoint;
+import io.cairn.testing.nodes.NumberedKeys;
+import io.cairn.testing.nodes.TrackingWriter;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import javax.net.SocketFactory;
 
-/** Keeps writing numbered keys. It finds the primary as a client does, by the names that Sentinel or MOVED report. */
-final class Writer implements AutoCloseable {
+/** An application that keeps writing to a release. It finds the primary by the names that Sentinel or MOVED report. */
+final class Application implements AutoCloseable {
     private static final int REPLY_MILLIS = 15_000;
-    private static final long PAUSE_NANOS = 30_000_000;
+    private static final long PAUSE_MILLIS = 30;
 
     private final Release release;
     private final SocketFactory sockets;
     private String password; // guarded by this
     private final Map<Pod, RespClient> connections = new HashMap<>(); // guarded by this
-    private final AtomicInteger acknowledged = new AtomicInteger();
-    private final Thread thread = new Thread(this::write, "writer");
-    private volatile boolean isClosed;
+    private final Client router = (key, command) -> route(command);
+    private final TrackingWriter writer;
     private Pod target; // guarded by this
     private int lookups; // guarded by this
 
-    Writer(Release release, SocketFactory sockets, String password) {
+    Application(Release release, SocketFactory sockets, String password) {
         this.release = release;
         this.sockets = sockets;
         this.password = password;
-        thread.start();
-    }
-
-    private void write() {
-        while (!isClosed) {
-            try {
-                route("SET", "key:" + acknowledged.get(), acknowledged.get());
-                acknowledged.incrementAndGet();
-            } catch (IOException expected) {
-                // The write is not acknowledged, so it is repeated.
-            }
-            LockSupport.parkNanos(PAUSE_NANOS);
-        }
+        writer = new TrackingWriter(router, new NumberedKeys("key:"), PAUSE_MILLIS);
     }
 
     /** Uses another password for new connections. */
@@ -54,19 +40,11 @@ final class Writer implements AutoCloseable {
 
     /** Waits for further writes, and then requires that all acknowledged ones are present. */
     void verify() throws IOException {
-        int count = acknowledged.get() + 20;
-        Await.await(() -> "writes to resume\n" + release, () -> acknowledged.get() >= count);
-        for (int i = 0; i < count; i++) {
-            String key = "key:" + i;
-            String expected = Integer.toString(i);
-            Await.await(() -> "a reply to GET " + key + "\n" + release, () -> {
-                try {
-                    assertEquals(expected, text(route("GET", key)), key);
-                    return true;
-                } catch (IOException e) {
-                    return false;
-                }
-            });
+        try {
+            writer.awaitWrites(20);
+            writer.assertNoneLost(router);
+        } catch (AssertionError e) {
+            throw new AssertionError(e.getMessage() + "\n" + release, e);
         }
     }
 
@@ -109,7 +87,7 @@ final class Writer implements AutoCloseable {
             return seed;
         }
         if (call(seed, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "cairn") instanceof List<?> address) {
-            return release.resolve(text(address.get(0)));
+            return release.resolve(Endpoint.format(address.get(0)));
         }
         throw new IOException(seed.name + " knows no primary");
     }
@@ -133,14 +111,9 @@ final class Writer implements AutoCloseable {
         }
     }
 
-    static String text(Object reply) {
-        return reply instanceof byte[] bytes ? new String(bytes, StandardCharsets.UTF_8) : String.valueOf(reply);
-    }
-
     @Override
     public void close() throws IOException {
-        isClosed = true;
-        Await.await("the writer to stop", () -> !thread.isAlive());
+        writer.close();
         synchronized (this) {
             for (RespClient client : connections.values()) {
                 client.close();
