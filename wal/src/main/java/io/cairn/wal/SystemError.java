@@ -105,9 +105,12 @@ public enum SystemError {
         return learned;
     }
 
-    /** The pattern matches only a whole phrase, because one translation can be a part of another. */
+    /**
+     * The pattern matches only a whole phrase, because one translation can be a part of another. If the encoding lacks
+     * the script of the language, the text consists of question marks, and could be that of any error.
+     */
     private void addTo(Map<SystemError, Pattern> learned, @Nullable String text) {
-        if (text != null && !text.isEmpty() && !text.equals(english)) {
+        if (text != null && text.chars().anyMatch(Character::isLetter) && !text.equals(english)) {
             String forms = Pattern.quote(text) + "|" + Pattern.quote(ProvokedErrors.asDecodedByJni(text));
             learned.put(this, Pattern.compile("(^|: |\\()(" + forms + ")(?! ?\\p{L})"));
         }

@@ -18,7 +18,7 @@ final class SystemErrorIT {
                     new SystemLocale("de_DE.UTF-8", "fr"),
                     new SystemLocale("de_DE.UTF-8", "fi"),
                     // The C library transliterates the letters that the encoding lacks.
-                    new SystemLocale("de_DE.ISO-8859-1", "ru"),
+                    new SystemLocale("de_DE.ISO-8859-1", "pl"),
                     new SystemLocale("ru_RU.KOI8-R", "ru"),
                     new SystemLocale("ja_JP.EUC-JP", "ja")));
         }
