@@ -7,8 +7,9 @@ package io.cairn.replication.peer;
  * <p>The apply rate is measured only while the replica has a backlog, because otherwise it merely follows the write rate.
  * It is forgotten when the replica catches up, so that the rate of one workload does not hide the lag of the next.
  *
- * <p>The applied offset advances in steps, which are not aligned with the measurements. The rate can therefore be off by
- * half a step per measurement: by an eighth if the applier commits every 50 ms, and by more if single commands take longer.
+ * <p>The applied offset advances in steps, which are not aligned with the measurements. The rate can therefore be off
+ * by half a step per measurement: by an eighth if the applier commits every 50 ms, and by more if single commands take
+ * longer.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.cairn.replication.quorum.Leader;
+import io.cairn.testing.Tier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -43,9 +44,12 @@ class ExplorationTest {
 
     static Stream<String> bounds() {
         String chosen = System.getProperty("cairn.explore");
-        return chosen != null
-                ? Stream.of(chosen)
-                : Stream.of(Scenario.values()).filter(Scenario::isSmall).map(scenario -> scenario.bounds);
+        if (chosen != null) {
+            return Stream.of(chosen);
+        }
+        return Tier.choose(Stream.of(Scenario.CRASH), Stream.of(Scenario.values()))
+                .filter(Scenario::isSmall)
+                .map(scenario -> scenario.bounds);
     }
 
     static Stream<SafetyRule> rules() {

@@ -27,7 +27,7 @@ enum Scenario {
         this.bounds = bounds;
     }
 
-    /** Whether every build explores it completely. */
+    /** Whether a full run explores it completely. */
     boolean isSmall() {
         return compareTo(TWO_FAILOVERS) < 0;
     }

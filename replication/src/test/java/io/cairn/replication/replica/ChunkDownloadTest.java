@@ -33,6 +33,7 @@ import io.cairn.snapshot.chunk.ChunkSource;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.MemoryTempDir;
+import io.cairn.testing.Tier;
 import io.cairn.testing.dataset.Dump;
 import io.cairn.wal.Region;
 import io.cairn.wal.WalOptions;
@@ -342,6 +343,9 @@ class ChunkDownloadTest {
             send(chunk, chunk + 1);
             if (chunk % 2 == 1) {
                 run(onSnapshot);
+            }
+            if (!Tier.isFull() && chunk >= 2 && chunk < CHUNKS.size() - 2) {
+                continue; // the first and the last chunks include both kinds of kill
             }
             kill();
             start(16);

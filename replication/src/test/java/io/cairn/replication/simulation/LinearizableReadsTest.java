@@ -9,6 +9,7 @@ import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.Report;
 import io.cairn.testing.MemoryTempDir;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.Trace;
 import io.cairn.testing.history.RegisterHistory;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +32,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Fails a group of three to five nodes with real engines, links and feeds over again and again, and checks the history
  * of its clients for linearizability. The old primary is partitioned, paused or crashed, or is not faulty at all. The
- * wall clocks of all nodes step every two seconds on average. Each seed makes {@value #FAILOVERS} failovers.
+ * wall clocks of all nodes step every two seconds on average. A full run makes {@value #FAILOVERS} failovers
+ * per seed.
  */
 class LinearizableReadsTest {
     private static final Logger LOG = LoggerFactory.getLogger(LinearizableReadsTest.class);
@@ -65,12 +68,13 @@ class LinearizableReadsTest {
     @Seeded(runs = 1, longRuns = 50)
     void historiesAreLinearizable(long seed) throws IOException {
         start(seed, true, Trace.NONE);
-        for (int failovers = 0; failovers < FAILOVERS; ) {
+        int wanted = Tier.choose(FAILOVERS / 2, FAILOVERS);
+        for (int failovers = 0; failovers < wanted; ) {
             SimulatedNode before = primary;
             failOver();
             failovers += primary == before ? 0 : 1;
         }
-        LOG.warn("nodes={} acks={} failovers={} {}", nodes.size(), acks, FAILOVERS, history);
+        LOG.warn("nodes={} acks={} failovers={} {}", nodes.size(), acks, wanted, history);
         assertEquals(List.of(), history.violations());
         assertTrue(history.reads() > FAILOVERS, "reads were answered");
     }
@@ -86,6 +90,7 @@ class LinearizableReadsTest {
     }
 
     @Seeded(runs = 1, longRuns = 50)
+    @Tag("full")
     void aSeedDeterminesTheRun(long seed) throws Exception {
         Trace.requireRepeatable(trace -> {
                     start(seed, true, trace);

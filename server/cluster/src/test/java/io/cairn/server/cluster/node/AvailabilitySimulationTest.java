@@ -13,6 +13,7 @@ import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.Topology.State;
 import io.cairn.server.cluster.node.SimulatedNode.Disk;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.Trace;
 import java.util.List;
 import java.util.Objects;
@@ -195,7 +196,7 @@ class AvailabilitySimulationTest {
     @ParameterizedTest
     @EnumSource
     void aPrimaryWithAFaultIsReplacedAndReturnsWithoutDisturbingItsSuccessor(Fault fault) {
-        for (int shards : List.of(1, 1, 3)) {
+        for (int shards : Tier.choose(List.of(1), List.of(1, 1, 3))) {
             create(fault.ordinal() + 31L * shards + (world == null ? 0 : world.writes), shards);
             SimulatedNode primary = node(0);
             inflict(fault, primary);

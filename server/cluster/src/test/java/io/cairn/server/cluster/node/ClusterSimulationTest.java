@@ -18,6 +18,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -47,11 +48,13 @@ class ClusterSimulationTest {
     }
 
     @Seeded(runs = 1, longRuns = 200)
+    @Tag("full")
     void aSeedDeterminesTheRun(long seed) throws Exception {
         Trace.requireRepeatable(trace -> injectFaultsAndHeal(seed, trace)).requireEvents("send");
     }
 
     @Seeded(runs = 1, longRuns = 100)
+    @Tag("full")
     void aSeedDeterminesTheRunWithOperatorEvents(long seed) throws Exception {
         Trace.requireRepeatable(trace -> {
                     Random random = new Random(seed);
@@ -86,6 +89,7 @@ class ClusterSimulationTest {
 
     /** Random faults and slot migrations make the backups outdated, and strike again while an event has its effects. */
     @Seeded(runs = 5, longRuns = 300)
+    @Tag("full")
     void operatorEventsLoseNoCommittedWrite(long seed) {
         Random random = new Random(seed);
         applyOperatorEvents(SimulatedCluster.random(random), random);

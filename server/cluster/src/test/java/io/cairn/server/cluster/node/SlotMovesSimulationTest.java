@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Migrates slot ranges between primaries that are killed or stalled at arbitrary times, at most two at once. At the
@@ -24,6 +25,7 @@ class SlotMovesSimulationTest {
     }
 
     @Seeded(runs = 1, longRuns = 200)
+    @Tag("full")
     void aSeedDeterminesTheRun(long seed) throws Exception {
         Trace.requireRepeatable(trace -> simulate(seed, trace)).requireEvents("send");
     }

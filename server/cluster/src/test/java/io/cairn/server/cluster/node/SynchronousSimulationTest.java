@@ -44,7 +44,8 @@ class SynchronousSimulationTest {
 
     @Test
     void findsTheLossWithoutTheElectionRule() {
-        assertTrue(LongStream.range(0, 100).anyMatch(this::losesAWriteWithoutTheRule));
+        // The search begins with the first seed that is known to lose a write.
+        assertTrue(LongStream.range(4, 100).anyMatch(this::losesAWriteWithoutTheRule));
     }
 
     private boolean losesAWriteWithoutTheRule(long seed) {
