@@ -12,7 +12,7 @@ final class CrashChild {
 
     /** A byte that depends on its position only, so that a reader of the log knows what must be there. */
     static byte byteAt(long position) {
-        return (byte) (position * 0x9E3779B97F4A7C15L >>> 56);
+        return (byte) ((position * 0x9E3779B97F4A7C15L) >>> 56);
     }
 
     public static void main(String[] arguments) throws IOException {

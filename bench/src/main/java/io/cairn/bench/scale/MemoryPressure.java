@@ -63,7 +63,7 @@ record MemoryPressure(Testbed testbed, SlowDisk disk, Node.Clients clients, Data
         for (int i = 0; i < LARGE_CLIENTS; i++) {
             int client = i;
             writers.add(CompletableFuture.supplyAsync(
-                    () -> writeAndRead(primary.server(), client, bytes >> client % 3 * 2, done),
+                    () -> writeAndRead(primary.server(), client, bytes >> (client % 3 * 2), done),
                     task -> new Thread(task, "large-requests").start()));
         }
         try {

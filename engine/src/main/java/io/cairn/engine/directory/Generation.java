@@ -529,8 +529,8 @@ public final class Generation implements Closeable {
                 position,
                 streamDb,
                 next,
-                made -> kept != null && kept.link(data.generation(made), position)
-                        || points != null && points.link(data.store(made), position));
+                made -> (kept != null && kept.link(data.generation(made), position))
+                        || (points != null && points.link(data.store(made), position)));
     }
 
     /**

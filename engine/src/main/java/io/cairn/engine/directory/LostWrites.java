@@ -126,7 +126,7 @@ public final class LostWrites implements WalTail.Changes, Closeable {
             DataDirectory data, Keyspace keyspace, WalIdentity own, @Nullable WalIdentity primary, String snapshotId) {
         long end = keyspace.end();
         long common = own.commonEnd(primary == null ? WalIdentity.of(snapshotId) : primary);
-        if (common >= end || common < 0 && keyspace.state().allKeys() == 0) {
+        if (common >= end || (common < 0 && keyspace.state().allKeys() == 0)) {
             return;
         }
         try {

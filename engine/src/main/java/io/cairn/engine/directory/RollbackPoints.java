@@ -107,7 +107,7 @@ final class RollbackPoints implements Closeable {
         }
         long last = positions.get(positions.size() - 1);
         boolean isOld = nowMillis - madeMillis > TimeUnit.SECONDS.toMillis(PERIOD_SECONDS);
-        return !closed && last <= reached && (applied - last > maxBytes || applied > last && isOld);
+        return !closed && last <= reached && (applied - last > maxBytes || (applied > last && isOld));
     }
 
     /**

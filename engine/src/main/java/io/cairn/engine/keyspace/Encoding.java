@@ -33,7 +33,7 @@ public enum Encoding {
 
     /** The name that OBJECT ENCODING replies for a value of that type and layout. */
     String objectEncoding(ValueType type, boolean inRows) {
-        boolean hasListpack = this == QUICKLIST || this == HASHTABLE && type == ValueType.SET;
+        boolean hasListpack = this == QUICKLIST || (this == HASHTABLE && type == ValueType.SET);
         return (hasListpack && !inRows ? LISTPACK : this).objectEncoding;
     }
 

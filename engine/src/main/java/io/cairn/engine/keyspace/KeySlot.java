@@ -93,7 +93,7 @@ public final class KeySlot {
                     ^ TABLE[(int) (next >>> 56)];
         }
         for (; at < to; at++) {
-            crc = crc << 8 & 0xFFFF ^ TABLE[crc >>> 8 ^ key[at] & 0xFF];
+            crc = (crc << 8 & 0xFFFF) ^ TABLE[crc >>> 8 ^ (key[at] & 0xFF)];
         }
         return crc;
     }

@@ -77,7 +77,7 @@ public final class MetaRow {
         int newStart = 2 + (expires ? 8 : 0) + (fieldsExpire ? 8 : 0);
         byte[] changed = new byte[newStart + row.length - start];
         changed[0] = row[0];
-        changed[1] = (byte) (row[1] & ~(HAS_EXPIRY | FIELDS_EXPIRE)
+        changed[1] = (byte) ((row[1] & ~(HAS_EXPIRY | FIELDS_EXPIRE))
                 | (expires ? HAS_EXPIRY : 0)
                 | (fieldsExpire ? FIELDS_EXPIRE : 0));
         if (expires) {

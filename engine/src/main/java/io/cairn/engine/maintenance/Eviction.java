@@ -107,7 +107,7 @@ public final class Eviction {
         }
         byte[] row = batch.writeHead(db, key); // deletes the key if it has expired
         batch.endUnit();
-        if (row == null || now.onlyExpiring() && MetaRow.expireAtMillis(row) == MetaRow.NO_EXPIRY) {
+        if (row == null || (now.onlyExpiring() && MetaRow.expireAtMillis(row) == MetaRow.NO_EXPIRY)) {
             return null;
         }
         batch.beginUnit(true);

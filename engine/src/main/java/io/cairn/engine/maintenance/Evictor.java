@@ -183,7 +183,7 @@ public final class Evictor {
             int draws = now.onlyExpiring() ? now.samples() * DRAWS_PER_SAMPLE : now.samples();
             for (int samples = 0; samples < now.samples() && draws > 0; draws--) {
                 KeyUsage.Sample sample = usage.random(state.someNamespace(db, random), random);
-                if (sample == null || now.onlyExpiring() && !expires(sample) || batch.isGone(db, sample.key())) {
+                if (sample == null || (now.onlyExpiring() && !expires(sample)) || batch.isGone(db, sample.key())) {
                     continue;
                 }
                 samples++;

@@ -91,7 +91,7 @@ final class FreeSpace {
         seenBytes = usable;
         long min = minFreeBytes();
         long enough = enough(min);
-        if (usable < min || isRefusing && usable < enough) {
+        if (usable < min || (isRefusing && usable < enough)) {
             context.writeError(Refusal.DISK_NEARLY_FULL.text() + ": " + (usable >> 20)
                     + " MB are left in " + options.directory() + ", " + (enough >> 20)
                     + " MB are needed, as set by min-free-disk-bytes. Deletions are accepted; other writes resume"

@@ -275,7 +275,7 @@ public final class Janitor {
                             Stopwatch.nanos() - until < 0 ? Writer.MAINTENANCE : Writer.OVERDUE_MAINTENANCE)) {
                 admission.backOff();
             }
-            if (closed || done >= MIN_STEPS && Stopwatch.nanos() - until >= 0) {
+            if (closed || (done >= MIN_STEPS && Stopwatch.nanos() - until >= 0)) {
                 return true;
             }
         }

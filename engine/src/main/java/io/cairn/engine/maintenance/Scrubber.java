@@ -141,7 +141,7 @@ public final class Scrubber {
     boolean runOnce() throws IOException {
         ScrubbedFiles current = currentFiles();
         current.refresh();
-        if (!state.isInProgress() && (isRequested.get() || isDue() && current.totalBytes() > 0)) {
+        if (!state.isInProgress() && (isRequested.get() || (isDue() && current.totalBytes() > 0))) {
             LOG.info("scrub started bytes={}", current.totalBytes());
             state = state.started(clock.wallMillis());
             isMetadataDue = true;

@@ -297,8 +297,8 @@ public final class Applier {
      * an underlying cause or by its own exception type.
      */
     private static boolean isDiskError(Throwable e) {
-        return e instanceof StorageException && e.getCause() != null && !(e instanceof CorruptStoreException)
-                || e instanceof IOException && !(e instanceof CorruptWalException);
+        return (e instanceof StorageException && e.getCause() != null && !(e instanceof CorruptStoreException))
+                || (e instanceof IOException && !(e instanceof CorruptWalException));
     }
 
     private void logDiskError(String reason) {

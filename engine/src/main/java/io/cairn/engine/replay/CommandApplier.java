@@ -295,7 +295,7 @@ public final class CommandApplier {
             byte[][] args = unit.get(i).args();
             exclusive |= SlotControlRecord.isOne(args) || executor.isExclusive(args);
         }
-        if (exclusive || !mayBlock && isTimeUp()) {
+        if (exclusive || (!mayBlock && isTimeUp())) {
             requireMayBlock(nowMillis);
         }
         if (exclusive) {
@@ -446,7 +446,7 @@ public final class CommandApplier {
     }
 
     private boolean skipsErrors() {
-        return divergence().first() != null || !batch.context().primary() && executor.skipsErrors();
+        return divergence().first() != null || (!batch.context().primary() && executor.skipsErrors());
     }
 
     private void requireDatabase(int selected) {

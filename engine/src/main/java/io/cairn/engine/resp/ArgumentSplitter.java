@@ -112,6 +112,6 @@ public final class ArgumentSplitter {
     }
 
     private static boolean isBlank(byte c) {
-        return c == ' ' || c >= '\t' && c <= '\r';
+        return c == ' ' || (c >= '\t' && c <= '\r');
     }
 }

@@ -316,7 +316,7 @@ public final class RequestDecoder {
             return false;
         }
         long number = number(at + 1, lineEnd);
-        if (number == NO_NUMBER || number > Integer.MAX_VALUE || number < 0 && isStream) {
+        if (number == NO_NUMBER || number > Integer.MAX_VALUE || (number < 0 && isStream)) {
             throw new ProtocolException("invalid multibulk length");
         }
         if (number > UNAUTHENTICATED_ARGS && !authenticated) {
@@ -478,7 +478,7 @@ public final class RequestDecoder {
         boolean negative = from < to && window[from] == '-';
         int index = negative ? from + 1 : from;
         int digits = to - index;
-        if (digits < 1 || digits > 18 || window[index] == '0' && (digits > 1 || negative)) {
+        if (digits < 1 || digits > 18 || (window[index] == '0' && (digits > 1 || negative))) {
             return NO_NUMBER;
         }
         long value = 0;

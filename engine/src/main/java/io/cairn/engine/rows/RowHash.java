@@ -27,7 +27,7 @@ public final class RowHash {
         if (last < 0) {
             long all = 0;
             for (byte each : key) {
-                all = all << 8 | each & 0xFF;
+                all = all << 8 | (each & 0xFF);
             }
             return finalMix(hash ^ all);
         }
@@ -40,6 +40,6 @@ public final class RowHash {
 
     private static int finalMix(long hash) {
         long mixed = hash * MULTIPLIER;
-        return (int) ((mixed ^ mixed >>> 29) * 0xBF58476D1CE4E5B9L >>> 32);
+        return (int) (((mixed ^ mixed >>> 29) * 0xBF58476D1CE4E5B9L) >>> 32);
     }
 }

@@ -51,7 +51,7 @@ public final class SplitRow {
     /** Whether this is a complete meta row that the disk store splits. */
     public static boolean isLong(byte[] row) {
         return row.length > INLINE_MAX_BYTES
-                && row.length < 1 << LENGTH_BYTES * Byte.SIZE
+                && row.length < 1 << (LENGTH_BYTES * Byte.SIZE)
                 && row[0] >>> 4 == FORMAT
                 && (row[1] & (IN_ROWS | HEAD)) == 0
                 && row.length - headerBytes(row) > INLINE_MAX_BYTES;
@@ -73,7 +73,7 @@ public final class SplitRow {
     /** The length of the payload of a head or a complete row. */
     public static int payloadBytes(byte[] row) {
         int at = headerBytes(row);
-        return isHead(row) ? (row[at] & 0xFF) << 16 | (row[at + 1] & 0xFF) << 8 | row[at + 2] & 0xFF : row.length - at;
+        return isHead(row) ? (row[at] & 0xFF) << 16 | (row[at + 1] & 0xFF) << 8 | (row[at + 2] & 0xFF) : row.length - at;
     }
 
     /** The head of a {@linkplain #isLong long} row. */

@@ -60,8 +60,8 @@ final class SalvageExecutor implements CommandExecutor {
     /** Whether the result is independent of the previous values and TTLs of the keys. */
     private static boolean overwrites(String name, byte[][] args) {
         return name.equals("mset")
-                || name.equals("set")
-                        && (args.length == 3 || args.length == 5 && EXPIRY_OPTIONS.contains(word(args[3])));
+                || (name.equals("set")
+                        && (args.length == 3 || (args.length == 5 && EXPIRY_OPTIONS.contains(word(args[3])))));
     }
 
     private List<DbKey> written(String name, int db, byte[][] args) {
@@ -77,7 +77,7 @@ final class SalvageExecutor implements CommandExecutor {
         return switch (name) {
             case "del", "unlink" -> false;
             // The patterns of SORT can name any key.
-            case "sort" -> !lost.isEmpty() && hasPattern(args) || isAnyLost(keys);
+            case "sort" -> (!lost.isEmpty() && hasPattern(args)) || isAnyLost(keys);
             default -> isAnyLost(keys);
         };
     }

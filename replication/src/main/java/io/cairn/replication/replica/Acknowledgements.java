@@ -51,7 +51,7 @@ final class Acknowledgements {
 
     /** Whether the periodic message is due, or there is news since the last one. */
     boolean shouldSend(long nowMillis) {
-        return isDue(nowMillis) || synced(engine.applied()) > lastSentSynced || isToCairn && hasChanged();
+        return isDue(nowMillis) || synced(engine.applied()) > lastSentSynced || (isToCairn && hasChanged());
     }
 
     /** A Cairn primary estimates the apply lag, for which one message per second is too slow. */

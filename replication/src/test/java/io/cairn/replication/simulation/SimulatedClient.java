@@ -86,7 +86,7 @@ final class SimulatedClient {
         boolean writes = request.kind() != Request.Kind.READ;
         byte[] key = request.key().getBytes(US_ASCII);
         batch.begin();
-        if (!engine.context().primary() || writes && batch.mode().lacksReplicas() || !batch.tryLock(0, key)) {
+        if (!engine.context().primary() || (writes && batch.mode().lacksReplicas()) || !batch.tryLock(0, key)) {
             batch.abandon();
             return false;
         }

@@ -94,7 +94,7 @@ final class Addresses {
      */
     private void bind() throws IOException {
         int port = (int) configuration.number(Directives.PORT);
-        if (port > 0 || !hasSocketFile() && configuration.number(TlsDirectives.PORT) == 0) {
+        if (port > 0 || (!hasSocketFile() && configuration.number(TlsDirectives.PORT) == 0)) {
             configuration.note(Directives.PORT, Integer.toString(bind(port, false)));
         }
         current = wanted(Directives.PORT);
@@ -163,9 +163,9 @@ final class Addresses {
         boolean isV4 = address instanceof Inet4Address;
         Path anyAddress = Path.of("/proc/sys/net", isV4 ? "ipv4" : "ipv6", "ip_nonlocal_bind");
         boolean isLocal = address.isAnyLocalAddress()
-                || isV4 && address.isLoopbackAddress()
+                || (isV4 && address.isLoopbackAddress())
                 || NetworkInterface.getByInetAddress(address) != null
-                || Files.exists(anyAddress) && Files.readAllLines(anyAddress).contains("1");
+                || (Files.exists(anyAddress) && Files.readAllLines(anyAddress).contains("1"));
         if (!isLocal) {
             throw new IOException(
                     "it is not an address of this machine; remove it, or make it optional with a leading -");
@@ -201,7 +201,7 @@ final class Addresses {
             Set<PosixFilePermission> permissions = EnumSet.noneOf(PosixFilePermission.class);
             PosixFilePermission[] all = PosixFilePermission.values(); // owner read first, others execute last
             for (int i = 0; i < PERMISSION_BITS; i++) {
-                if ((bits >> PERMISSION_BITS - 1 - i & 1) != 0) {
+                if ((bits >> (PERMISSION_BITS - 1 - i) & 1) != 0) {
                     permissions.add(all[i]);
                 }
             }

@@ -114,7 +114,7 @@ final class ShutdownSequence {
         }
         List<String> options = List.of(
                 parts.configuration().text(Directives.SHUTDOWN_ON_SIGTERM).split(" "));
-        if (options.contains("save") || savePoints.savesAtEnd() && !options.contains("nosave")) {
+        if (options.contains("save") || (savePoints.savesAtEnd() && !options.contains("nosave"))) {
             try {
                 saveLast();
             } catch (CommandException e) {

@@ -40,7 +40,7 @@ final class HyperLogLogs {
             } else if (run < 0x40) {
                 register += run + 1;
             } else if (at < value.length) {
-                register += ((run & 0x3F) << 8 | value[at++] & 0xFF) + 1;
+                register += ((run & 0x3F) << 8 | (value[at++] & 0xFF)) + 1;
             }
         }
         return at == value.length && register == REGISTERS ? dense : value;

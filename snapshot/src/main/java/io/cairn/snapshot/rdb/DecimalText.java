@@ -46,7 +46,7 @@ final class DecimalText {
         }
         int at = text[0] == '-' ? 1 : 0;
         // "-", "-0" and leading zeros are not canonical.
-        if (at == length || text[at] == '0' && length > 1) {
+        if (at == length || (text[at] == '0' && length > 1)) {
             return NONE;
         }
         long value = 0;

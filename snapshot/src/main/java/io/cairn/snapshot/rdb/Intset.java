@@ -22,7 +22,7 @@ final class Intset implements Elements {
         }
         long bytes = LittleEndian.unsigned(blob, 0, 4);
         long numbers = LittleEndian.unsigned(blob, 4, 4);
-        if (bytes != 2 && bytes != 4 && bytes != 8 || HEADER + bytes * numbers != blob.length) {
+        if ((bytes != 2 && bytes != 4 && bytes != 8) || HEADER + bytes * numbers != blob.length) {
             throw new BadEncodingException(
                     "intset of " + blob.length + " bytes declares width=" + bytes + " count=" + numbers);
         }

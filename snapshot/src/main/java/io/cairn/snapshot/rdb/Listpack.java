@@ -89,7 +89,7 @@ final class Listpack implements Elements {
     }
 
     private long stringLength(int index, int first) {
-        return first == 0xF0 ? LittleEndian.unsigned(blob, index + 1, 4) : (first & 0x0F) << 8 | blob[index + 1] & 0xFF;
+        return first == 0xF0 ? LittleEndian.unsigned(blob, index + 1, 4) : (first & 0x0F) << 8 | (blob[index + 1] & 0xFF);
     }
 
     /**
@@ -112,7 +112,7 @@ final class Listpack implements Elements {
     private boolean hasBackLength(int index, long dataBytes) {
         int bytes = backBytes(dataBytes);
         for (int i = 0; i < bytes; i++) {
-            long digit = dataBytes >>> 7 * (bytes - 1 - i) & 0x7F | (i == 0 ? 0 : 0x80);
+            long digit = (dataBytes >>> (7 * (bytes - 1 - i)) & 0x7F) | (i == 0 ? 0 : 0x80);
             if ((blob[index + i] & 0xFF) != digit) {
                 return false;
             }
@@ -164,7 +164,7 @@ final class Listpack implements Elements {
             return string(1, first & 0x3F);
         }
         if (first < 0xE0) {
-            int bits = (first & 0x1F) << 8 | blob[at + 1] & 0xFF;
+            int bits = (first & 0x1F) << 8 | (blob[at + 1] & 0xFF);
             return number(bits << 19 >> 19, 2);
         }
         if (first <= 0xF0) {

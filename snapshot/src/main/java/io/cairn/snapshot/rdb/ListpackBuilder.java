@@ -46,7 +46,7 @@ final class ListpackBuilder {
         if (number >= 0 && number <= 127) {
             blob[at++] = (byte) number;
         } else if (number >= -4096 && number <= 4095) {
-            blob[at++] = (byte) (0xC0 | number >>> 8 & 0x1F);
+            blob[at++] = (byte) (0xC0 | (number >>> 8 & 0x1F));
             blob[at++] = (byte) number;
         } else {
             int width = width(number);
@@ -68,14 +68,14 @@ final class ListpackBuilder {
 
     private void putLittleEndian(long number, int bytes) {
         for (int i = 0; i < bytes; i++) {
-            blob[at++] = (byte) (number >>> 8 * i);
+            blob[at++] = (byte) (number >>> (8 * i));
         }
     }
 
     private void putBackLength(int dataBytes) {
         int bytes = Listpack.backBytes(dataBytes);
         for (int i = bytes - 1; i >= 0; i--) {
-            blob[at++] = (byte) (dataBytes >>> 7 * i & 0x7F | (i == bytes - 1 ? 0 : 0x80));
+            blob[at++] = (byte) ((dataBytes >>> (7 * i) & 0x7F) | (i == bytes - 1 ? 0 : 0x80));
         }
         entries++;
     }

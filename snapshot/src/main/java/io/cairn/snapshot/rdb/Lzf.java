@@ -61,7 +61,7 @@ final class Lzf {
             }
             int distance = in - candidate - 1;
             if (copy < 9) {
-                output[out++] = (byte) (copy - 2 << 5 | distance >>> 8);
+                output[out++] = (byte) ((copy - 2) << 5 | distance >>> 8);
             } else {
                 output[out++] = (byte) (7 << 5 | distance >>> 8);
                 output[out++] = (byte) (copy - 9);
@@ -95,8 +95,8 @@ final class Lzf {
     }
 
     private static int hash(byte[] bytes, int at) {
-        int three = (bytes[at] & 0xFF) << 16 | (bytes[at + 1] & 0xFF) << 8 | bytes[at + 2] & 0xFF;
-        return three * 0x9E3779B1 >>> 32 - HASH_BITS;
+        int three = (bytes[at] & 0xFF) << 16 | (bytes[at + 1] & 0xFF) << 8 | (bytes[at + 2] & 0xFF);
+        return (three * 0x9E3779B1) >>> (32 - HASH_BITS);
     }
 
     private static boolean sameThree(byte[] bytes, int a, int b) {
@@ -135,7 +135,7 @@ final class Lzf {
                 copy += input[in++] & 0xFF;
             }
             copy += 2;
-            int from = out - ((control & 0x1F) << 8 | input[in++] & 0xFF) - 1;
+            int from = out - ((control & 0x1F) << 8 | (input[in++] & 0xFF)) - 1;
             if (from < 0) {
                 throw new BadEncodingException("compressed string has a back reference before its start");
             }

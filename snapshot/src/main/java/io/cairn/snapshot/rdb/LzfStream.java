@@ -65,7 +65,7 @@ final class LzfStream extends InputStream {
         }
         int copy = control >>> 5;
         run = 2 + (copy < 7 ? copy : copy + (next() & 0xFF));
-        distance = ((control & 0x1F) << 8 | next() & 0xFF) + 1;
+        distance = ((control & 0x1F) << 8 | (next() & 0xFF)) + 1;
         if (distance > position) {
             throw corrupt.apply("compressed string has a back reference before its start");
         }

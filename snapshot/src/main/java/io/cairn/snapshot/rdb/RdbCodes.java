@@ -83,7 +83,7 @@ final class RdbCodes {
     private RdbCodes() {}
 
     static boolean isSupportedType(int type) {
-        return type >= 0 && type <= TYPE_ZSET_2 || type >= TYPE_HASH_ZIPMAP && type <= TYPE_STREAM_5;
+        return (type >= 0 && type <= TYPE_ZSET_2) || (type >= TYPE_HASH_ZIPMAP && type <= TYPE_STREAM_5);
     }
 
     /** The name of a type in messages. */

@@ -484,8 +484,8 @@ public final class RdbWriter implements EntrySink {
     }
 
     void text(byte[] text) throws IOException {
-        if (text.length <= 11 && number(text)
-                || text.length > MAX_UNCOMPRESSED && lzf != null && writeCompressed(lzf, text)) {
+        if ((text.length <= 11 && number(text))
+                || (text.length > MAX_UNCOMPRESSED && lzf != null && writeCompressed(lzf, text))) {
             return;
         }
         length(text.length);

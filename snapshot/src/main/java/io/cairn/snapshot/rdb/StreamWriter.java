@@ -226,7 +226,7 @@ final class StreamWriter {
         expect(nodeEntries == 0, head);
         nackedIn = head.nackedIn();
         withNacked = !nackedIn.isEmpty() && out.writesNacked();
-        withProducers = withNacked || head.producers() && out.writesProducers();
+        withProducers = withNacked || (head.producers() && out.writesProducers());
         withoutProducers += head.producers() && !withProducers ? 1 : 0;
         plain = head.plain() && !withProducers;
         nodeEntries = Math.max(1, Math.min(NODE_ENTRIES_MAX, NODE_BYTES / Math.max(1, head.widestBytes())));

@@ -35,7 +35,7 @@ final class TimedHashReader {
     boolean read(int type, int db, byte[] key, long expireAtMillis) throws IOException, BadEncodingException {
         boolean hasFirst = type == RdbCodes.TYPE_HASH_METADATA || type == RdbCodes.TYPE_HASH_LISTPACK_EX;
         long first = hasFirst ? source.longLittleEndian() : 0;
-        return type == RdbCodes.TYPE_HASH_METADATA || type == RdbCodes.TYPE_HASH_METADATA_PRE_GA
+        return (type == RdbCodes.TYPE_HASH_METADATA || type == RdbCodes.TYPE_HASH_METADATA_PRE_GA)
                 ? plain(hasFirst, first, db, key, expireAtMillis)
                 : listpack(db, key, expireAtMillis);
     }

@@ -59,7 +59,7 @@ final class Ziplist implements Elements {
             entries++;
         }
         long stated = LittleEndian.unsigned(blob, 8, 2);
-        if (stated != UNKNOWN_COUNT && stated != entries || LittleEndian.unsigned(blob, 4, 4) != last) {
+        if ((stated != UNKNOWN_COUNT && stated != entries) || LittleEndian.unsigned(blob, 4, 4) != last) {
             throw new BadEncodingException("ziplist of " + entries + " entries declares count=" + stated);
         }
         return entries;
@@ -106,12 +106,12 @@ final class Ziplist implements Elements {
             return first;
         }
         if (first < 0x80) {
-            return (first & 0x3FL) << 8 | blob[index + 1] & 0xFF;
+            return (first & 0x3FL) << 8 | (blob[index + 1] & 0xFF);
         }
         return (long) (blob[index + 1] & 0xFF) << 24
                 | (blob[index + 2] & 0xFF) << 16
                 | (blob[index + 3] & 0xFF) << 8
-                | blob[index + 4] & 0xFF;
+                | (blob[index + 4] & 0xFF);
     }
 
     /**

@@ -44,7 +44,7 @@ final class Zipmap implements Elements {
             strings++;
         }
         int stated = blob[0] & 0xFF;
-        if (index != end || strings % 2 == 1 || stated < LONG_LENGTH && stated != strings / 2) {
+        if (index != end || strings % 2 == 1 || (stated < LONG_LENGTH && stated != strings / 2)) {
             throw new BadEncodingException("zipmap of " + strings + " strings declares count=" + stated);
         }
         return strings;

@@ -39,14 +39,14 @@ final class RdbBytes {
 
     RdbBytes little(int size, long value) {
         for (int i = 0; i < size; i++) {
-            out.write((int) (value >> 8 * i));
+            out.write((int) (value >> (8 * i)));
         }
         return this;
     }
 
     RdbBytes big(int size, long value) {
         for (int i = size - 1; i >= 0; i--) {
-            out.write((int) (value >> 8 * i));
+            out.write((int) (value >> (8 * i)));
         }
         return this;
     }

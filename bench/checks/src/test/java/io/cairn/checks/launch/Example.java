@@ -30,7 +30,7 @@ record Example(String text) {
                 (Files.readString(Shell.ROOT.resolve(page)) + "\nend").lines().toList()) {
             int indent = line.length() - line.stripLeading().length();
             boolean fence = line.stripLeading().startsWith("```");
-            if (!fence && (fenced || indent >= margin + 4 && !line.isBlank() && (afterBlank || !block.isEmpty()))) {
+            if (!fence && (fenced || (indent >= margin + 4 && !line.isBlank() && (afterBlank || !block.isEmpty())))) {
                 block.append(line).append('\n');
             } else if (!line.isBlank()) {
                 if (!block.isEmpty()) {

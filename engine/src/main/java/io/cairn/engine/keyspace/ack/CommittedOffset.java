@@ -39,7 +39,7 @@ public final class CommittedOffset {
      */
     private record Abandoned(long after, long upTo, long earlierUpTo) {
         boolean contains(long ticket) {
-            return ticket <= upTo && (ticket > after || ticket > 0 && ticket <= earlierUpTo);
+            return ticket <= upTo && (ticket > after || (ticket > 0 && ticket <= earlierUpTo));
         }
     }
 

@@ -85,7 +85,7 @@ public final class BatchDependencies {
         if (isStream) {
             streamsOfUnit.add(hash);
         }
-        if (probe != 0 || own != null && isModified(own) || isStream && changedStreams.contains(hash)) {
+        if (probe != 0 || (own != null && isModified(own)) || (isStream && changedStreams.contains(hash))) {
             dependOnBatch(reader);
         }
         if (committed.hasPending()) {

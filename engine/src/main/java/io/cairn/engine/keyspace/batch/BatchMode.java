@@ -127,7 +127,7 @@ public final class BatchMode {
 
     /** Returns whether a read-only command may update a key as a side effect, such as to cache a result. */
     public boolean mayWrite() {
-        return stream || mayLog() && !lacksReplicas;
+        return stream || (mayLog() && !lacksReplicas);
     }
 
     /** Returns why a client's command must not be logged, as an error reply, or null if it may be. */
@@ -148,6 +148,6 @@ public final class BatchMode {
      * Returns whether commands that change no data are logged for replicas, which starts once a replica has connected.
      */
     public boolean mayLogMessage() {
-        return stream || mayLog() && context.isFollowed();
+        return stream || (mayLog() && context.isFollowed());
     }
 }

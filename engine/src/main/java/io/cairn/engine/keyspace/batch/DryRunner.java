@@ -117,7 +117,7 @@ final class DryRunner implements DryRunReads {
     }
 
     private void loaded(Family family, byte @Nullable [] row) {
-        if (family != Family.META || row != null && (SplitRow.isHead(row) || MetaRow.inRows(row))) {
+        if (family != Family.META || (row != null && (SplitRow.isHead(row) || MetaRow.inRows(row)))) {
             needsAnotherPass = true;
         }
     }

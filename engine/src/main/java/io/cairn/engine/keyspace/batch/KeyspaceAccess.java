@@ -107,7 +107,7 @@ final class KeyspaceAccess {
         if (dryRun != null) {
             return dryRun.options();
         }
-        boolean mayWait = exclusive || mayWaitForDisk && !(avoidsDiskUnderLock && held.holdsAny());
+        boolean mayWait = exclusive || (mayWaitForDisk && !(avoidsDiskUnderLock && held.holdsAny()));
         return mayWait ? ReadOptions.DISK : ReadOptions.MEMORY;
     }
 

@@ -220,7 +220,7 @@ public final class WholeDatabases {
     /** Swaps two databases. */
     public void swap(int one, int other) {
         batch.context.watches().notifyWatchers((db, key) -> {
-            boolean comes = db == one && isAlive(other, key) || db == other && isAlive(one, key);
+            boolean comes = (db == one && isAlive(other, key)) || (db == other && isAlive(one, key));
             return comes ? Watches.Watcher::modified : db == one || db == other ? lost(db, key) : null;
         });
         change().swap(one, other);

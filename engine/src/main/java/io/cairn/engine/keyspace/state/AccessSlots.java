@@ -43,7 +43,7 @@ final class AccessSlots {
     }
 
     private int bucket(int hash) {
-        return (int) (Integer.toUnsignedLong(hash) * buckets >>> Integer.SIZE) * BUCKET_BYTES;
+        return (int) ((Integer.toUnsignedLong(hash) * buckets) >>> Integer.SIZE) * BUCKET_BYTES;
     }
 
     private static int fingerprint(int hash) {
@@ -90,7 +90,7 @@ final class AccessSlots {
         long addend = (LEVEL_MASK - level) * EACH_SLOT; // carries into the next bit if the slot's level is higher
         for (int at = 0; at < bytes(); at += Long.BYTES) {
             long word = slots.getLong(at);
-            long higher = (word & LEVEL_MASK * EACH_SLOT) + addend >>> STATE_BITS - 1 & EACH_SLOT;
+            long higher = ((word & LEVEL_MASK * EACH_SLOT) + addend) >>> (STATE_BITS - 1) & EACH_SLOT;
             if (higher != 0) {
                 slots.putLong(at, word - higher);
             }

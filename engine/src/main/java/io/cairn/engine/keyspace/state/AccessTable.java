@@ -198,7 +198,7 @@ public final class AccessTable {
 
     /** Sets the level of a key, as far as it is in range. */
     public void level(int hash, int level) {
-        put(hash, Math.max(1, Math.min(TOP, level)) | slots.get(hash) & AccessSlots.EXPIRES);
+        put(hash, Math.max(1, Math.min(TOP, level)) | (slots.get(hash) & AccessSlots.EXPIRES));
     }
 
     /**
@@ -261,7 +261,7 @@ public final class AccessTable {
         }
         double[] counts = histogram(0);
         double keys = Math.max(1, Arrays.stream(counts).sum());
-        if (counts[TOP] > keys * PERIOD_SHARE && keys > SAMPLED_KEYS || elapsed >= SECOND_MILLIS + 16 * minMillis) {
+        if ((counts[TOP] > keys * PERIOD_SHARE && keys > SAMPLED_KEYS) || elapsed >= SECOND_MILLIS + 16 * minMillis) {
             isChangedSinceAging = false;
             startPeriod(counts, keys, monotonicMillis, wallMillis);
         }

@@ -598,7 +598,7 @@ public final class Keyspace implements AutoCloseable {
         }
         int firstDb = commit.log().firstDb();
         int dbAfter = commit.log().db() < 0 ? state.streamDb() : commit.log().db();
-        ByteBuffer prefix = firstDb < 0 || firstDb == state.streamDb() && !selects
+        ByteBuffer prefix = firstDb < 0 || (firstDb == state.streamDb() && !selects)
                 ? NOTHING
                 : ByteBuffer.wrap(RequestEncoder.encode("SELECT", Integer.toString(firstDb)));
         appendLock.lock();

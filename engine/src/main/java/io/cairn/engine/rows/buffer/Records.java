@@ -132,7 +132,7 @@ public final class Records {
         }
         end += size;
         bytes += size;
-        return all.length - 1 << CHUNK_SHIFT | at / Integer.BYTES;
+        return (all.length - 1) << CHUNK_SHIFT | at / Integer.BYTES;
     }
 
     private ByteBuffer[] grow(int size) {
@@ -372,7 +372,7 @@ public final class Records {
             return chunk.getLong(at + KEY_AT + from);
         }
         // The word that ends at the key's end may start in the record header, which the shift discards.
-        return from >= length ? 0 : chunk.getLong(at + KEY_AT + length - Long.BYTES) << Byte.SIZE * (from - length);
+        return from >= length ? 0 : chunk.getLong(at + KEY_AT + length - Long.BYTES) << (Byte.SIZE * (from - length));
     }
 
     /** Compares the keys of two records, which are known to be equal before offset {@code from}. */

@@ -204,7 +204,7 @@ public final class Table {
         hashes[count] = hash;
         addresses[count++] = records.append(family, hasNoOlderRow ? Records.NEW : 0, namespace, key, row, 0);
         bytes += key.length + (long) row.length;
-        INTS.setRelease(table, at, hash & ~mask | count);
+        INTS.setRelease(table, at, (hash & ~mask) | count);
     }
 
     private void replace(int entry, int namespace, byte[] key, byte[] row) {
@@ -244,7 +244,7 @@ public final class Table {
             while (larger[at] != 0) {
                 at = at + 1 & mask;
             }
-            larger[at] = hashes[entry] & ~mask | entry + 1;
+            larger[at] = (hashes[entry] & ~mask) | entry + 1;
         }
         slots = larger;
     }
@@ -358,7 +358,7 @@ public final class Table {
             from -= length;
             kept--;
         }
-        if (from == to || kept == known.length - 1 && known[kept].span == to - from) {
+        if (from == to || (kept == known.length - 1 && known[kept].span == to - from)) {
             return known;
         }
         Run[] more = Arrays.copyOf(known, kept + 1);

@@ -220,7 +220,7 @@ public final class WriteBuffer {
         Memtables now = memtables;
         Memtable frozen = now.frozen;
         return now.active.table(family).size() > 0
-                || frozen != null && frozen.table(family).size() > 0;
+                || (frozen != null && frozen.table(family).size() > 0);
     }
 
     /** The total size of all batches that have been added. */

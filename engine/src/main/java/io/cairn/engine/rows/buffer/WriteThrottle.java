@@ -38,7 +38,7 @@ final class WriteThrottle {
     private long stalledNanos; // read without the lock, for statistics
 
     boolean isBehind() {
-        return isFull || isLimited && Stopwatch.nanos() - notBeforeNanos < 0;
+        return isFull || (isLimited && Stopwatch.nanos() - notBeforeNanos < 0);
     }
 
     boolean isNearlyBehind() {

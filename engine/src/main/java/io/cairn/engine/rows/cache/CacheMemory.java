@@ -104,7 +104,7 @@ final class CacheMemory {
     /** Whether {@link #segment} would succeed, unless direct memory runs out. */
     synchronized boolean hasSegment() {
         return inUse.size() < MIN_SEGMENTS
-                || inUse.size() < maxSegments && (!partlyFree.isEmpty() || !ready.isEmpty() || mayGrow());
+                || (inUse.size() < maxSegments && (!partlyFree.isEmpty() || !ready.isEmpty() || mayGrow()));
     }
 
     private boolean mayGrow() {

@@ -73,7 +73,7 @@ final class CollectionRanges {
         while (low < high) {
             int middle = (low + high) >>> 1;
             int order = Long.compareUnsigned(heads[first + middle], head);
-            if (order < 0 || order == 0 && Arrays.compareUnsigned(at(middle).from, key) <= 0) {
+            if (order < 0 || (order == 0 && Arrays.compareUnsigned(at(middle).from, key) <= 0)) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -113,7 +113,7 @@ final class CollectionRanges {
         CachedRange last = orNull(index);
         // With no gaps, the range's end need not be read.
         boolean reachesToNext = joints == size - 1 && index < size - 1;
-        return last == null || !reachesToNext && Arrays.compareUnsigned(key, last.to) >= 0 ? null : last;
+        return last == null || (!reachesToNext && Arrays.compareUnsigned(key, last.to) >= 0) ? null : last;
     }
 
     /** The first range that starts at or after a key. */

@@ -144,7 +144,7 @@ final class CompleteCollections {
     private static long version(byte[] key) {
         long version = 0;
         for (int i = 0; i < VERSION_BYTES; i++) {
-            version = version << 8 | key[i] & 0xFF;
+            version = version << 8 | (key[i] & 0xFF);
         }
         return version;
     }

@@ -183,7 +183,7 @@ public final class KeyFilter implements CommitListener, RowChanges.Visitor {
     }
 
     static int word(int words, int hash) {
-        return (int) ((hash & 0xFFFFFFFFL) * words >>> 32);
+        return (int) (((hash & 0xFFFFFFFFL) * words) >>> 32);
     }
 
     /** Four bits, chosen from other parts of the hash than those that select the word. */

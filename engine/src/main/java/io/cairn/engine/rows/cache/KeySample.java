@@ -298,7 +298,7 @@ public final class KeySample implements RowChanges.Visitor {
                 draw.landmark() == start ? Integer.valueOf(0) : indexes.get(ByteBuffer.wrap(draw.landmark()));
         if (position != null
                 && bits == draw.bits()
-                && (isExact || lengths[position] != UNKNOWN && lengths[position] < length)) {
+                && (isExact || (lengths[position] != UNKNOWN && lengths[position] < length))) {
             lengths[position] = length;
         }
     }

@@ -115,7 +115,7 @@ public final class RangeCache implements CommitListener {
         }
         long version = version(from);
         long end = version(to);
-        return end == version || end == version + 1 && to.length == VERSION_BYTES ? version : -1;
+        return end == version || (end == version + 1 && to.length == VERSION_BYTES) ? version : -1;
     }
 
     void hit() {

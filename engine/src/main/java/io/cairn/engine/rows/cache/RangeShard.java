@@ -208,7 +208,7 @@ final class RangeShard {
         } else if (isWorthKeeping(ranges, range, commit)) {
             change(ranges, range, range.rows.with(key, value));
             int size = range.rows.size();
-            if (size == MAX_ROWS || size > 1 && range.rows.bytes() > 2 * INITIAL_BYTES) {
+            if (size == MAX_ROWS || (size > 1 && range.rows.bytes() > 2 * INITIAL_BYTES)) {
                 split(ranges, range);
             }
         }

@@ -81,7 +81,7 @@ final class RowIndex {
         /** The position in a slot if the slot may belong to the hash, otherwise 0. */
         long position(int slot, int hash) {
             long content = content(slot);
-            if (content >>> TAG_SHIFT != hash >>> Integer.SIZE - TAG_BITS) {
+            if (content >>> TAG_SHIFT != hash >>> (Integer.SIZE - TAG_BITS)) {
                 return 0;
             }
             VarHandle.acquireFence(); // the record was written before the slot
@@ -110,7 +110,7 @@ final class RowIndex {
         }
 
         void set(int slot, int hash, long position) {
-            fill(slot, (long) (hash >>> Integer.SIZE - TAG_BITS) << TAG_SHIFT | position >>> 3);
+            fill(slot, (long) (hash >>> (Integer.SIZE - TAG_BITS)) << TAG_SHIFT | position >>> 3);
         }
 
         private void fill(int slot, long content) {
@@ -153,7 +153,7 @@ final class RowIndex {
 
         private boolean isFull(int hash) {
             return usedHere > SLOTS / 8 * SPLIT_EIGHTHS
-                    || usedHere > SLOTS / WAYS * ROWS_IF_BUCKET_IS_FULL && isBucketFull(hash);
+                    || (usedHere > SLOTS / WAYS * ROWS_IF_BUCKET_IS_FULL && isBucketFull(hash));
         }
 
         private boolean isBucketFull(int hash) {
@@ -224,7 +224,7 @@ final class RowIndex {
     }
 
     private static int place(int hash, int tables) {
-        return (int) ((hash & 0xFFFF_FFFFL) * tables >>> Integer.SIZE);
+        return (int) (((hash & 0xFFFF_FFFFL) * tables) >>> Integer.SIZE);
     }
 
     Table table(int hash) {

@@ -181,7 +181,7 @@ final class IdleCompactor {
         long worthwhile = Math.max(GARBAGE_BYTES_MIN, bytes / GARBAGE_PART);
         long waitedMillis = nowMillis - state.unchangedSinceMillis;
         return likely >= worthwhile
-                || possible >= worthwhile && waitedMillis > CHECK_MILLIS + sstBytes / DOUBTFUL_BYTES_PER_MILLI;
+                || (possible >= worthwhile && waitedMillis > CHECK_MILLIS + sstBytes / DOUBTFUL_BYTES_PER_MILLI);
     }
 
     private static long deletions(FamilyFiles files) {
@@ -241,7 +241,7 @@ final class IdleCompactor {
             long sinceMillis = plannedSinceMillis.getOrDefault(name, nowMillis);
             since.put(name, sinceMillis);
             if (rewrite.reason() != Rewrite.Reason.RECOMPRESSION
-                    || isIdle() && families.get(rewrite.family().ordinal()).isSettled
+                    || (isIdle() && families.get(rewrite.family().ordinal()).isSettled)
                     || nowMillis - sinceMillis >= SETTLED_MILLIS) {
                 rewrites.add(rewrite);
             }

@@ -50,7 +50,7 @@ final class HashIndex {
         int mask = slots.length - 1;
         for (int at = hash & mask; ; at = (at + 1) & mask) {
             RowNode node = (RowNode) SLOT.getAcquire(slots, at);
-            if (node == null || node != DELETED && node.isFor(hash, key, skip)) {
+            if (node == null || (node != DELETED && node.isFor(hash, key, skip))) {
                 return node;
             }
         }

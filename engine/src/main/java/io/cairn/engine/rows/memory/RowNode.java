@@ -158,6 +158,6 @@ class RowNode {
     }
 
     private static int length(byte[] buffer) {
-        return (buffer[buffer.length - 2] & 0xFF) << Byte.SIZE | buffer[buffer.length - 1] & 0xFF;
+        return (buffer[buffer.length - 2] & 0xFF) << Byte.SIZE | (buffer[buffer.length - 1] & 0xFF);
     }
 }

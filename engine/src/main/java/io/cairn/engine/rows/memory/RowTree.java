@@ -113,7 +113,7 @@ final class RowTree {
                 TreeNode leaf = upwards ? leafOf(from) : leafBelow(end);
                 byte[] high = leaf.high;
                 boolean startsHere = upwards || Arrays.compareUnsigned(from, leaf.low) >= 0;
-                boolean endsHere = !upwards || high == null || end != null && Arrays.compareUnsigned(end, high) <= 0;
+                boolean endsHere = !upwards || high == null || (end != null && Arrays.compareUnsigned(end, high) <= 0);
                 entries = leaf.copy(
                         startsHere ? leaf.below(from) : 0, endsHere && end != null ? leaf.below(end) : leaf.size);
                 if (startsHere && endsHere) {

@@ -121,7 +121,7 @@ final class TreeNode {
 
     /** Returns 1 if the first head is lower, and 0 otherwise. */
     private static int isLower(long head, long other) {
-        return (int) (head - other >>> Long.SIZE - 1);
+        return (int) ((head - other) >>> (Long.SIZE - 1));
     }
 
     /** The number of entries with a lower key. */
@@ -143,7 +143,7 @@ final class TreeNode {
         }
         long head = 0;
         for (int i = prefixBytes; i < key.length; i++) {
-            head |= (key[i] & 0xFFL) << Long.SIZE - Byte.SIZE * (i - prefixBytes + 1);
+            head |= (key[i] & 0xFFL) << (Long.SIZE - Byte.SIZE * (i - prefixBytes + 1));
         }
         return head >>> 1;
     }

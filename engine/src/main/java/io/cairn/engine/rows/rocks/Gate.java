@@ -18,7 +18,7 @@ public final class Gate {
     private static final long POLL_NANOS = 50_000;
 
     private final String name;
-    private final AtomicIntegerArray inside = new AtomicIntegerArray(STRIPES + 1 << LINE_SHIFT);
+    private final AtomicIntegerArray inside = new AtomicIntegerArray((STRIPES + 1) << LINE_SHIFT);
     private volatile boolean closed;
 
     Gate(String name) {
@@ -27,7 +27,7 @@ public final class Gate {
 
     /** Enters the gate and returns the value to pass to {@link #leave}. */
     public int enter() {
-        int stripe = ((int) Thread.currentThread().getId() & (STRIPES - 1)) + 1 << LINE_SHIFT;
+        int stripe = (((int) Thread.currentThread().getId() & (STRIPES - 1)) + 1) << LINE_SHIFT;
         inside.incrementAndGet(stripe);
         if (closed) {
             inside.decrementAndGet(stripe);

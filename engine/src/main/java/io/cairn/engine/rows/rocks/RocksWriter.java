@@ -338,7 +338,7 @@ public final class RocksWriter implements AutoCloseable {
      */
     public synchronized void limitCompactionSize(long usableBytes) {
         long fitting = Math.max(MIN_COMPACTION_BYTES, Long.highestOneBit(usableBytes / 4));
-        if (fitting == compactionBytes || fitting > compactionBytes && fitting <= 2 * compactionBytes) {
+        if (fitting == compactionBytes || (fitting > compactionBytes && fitting <= 2 * compactionBytes)) {
             // Small changes are ignored, because each change makes RocksDB write an options file.
             return;
         }

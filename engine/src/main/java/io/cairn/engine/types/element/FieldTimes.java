@@ -177,7 +177,7 @@ public final class FieldTimes {
                 if (fields.size() == max
                         || bytes > LargeRows.THRESHOLD_BYTES
                         || timeOf(key) > nowMillis
-                        || isStub(key) && !fields.isEmpty()) {
+                        || (isStub(key) && !fields.isEmpty())) {
                     return new ExpiredFields(fields, key);
                 }
                 bytes += key.length;

@@ -36,7 +36,7 @@ public record LexRange(Bound min, Bound max) {
             return false;
         }
         int order = Arrays.compareUnsigned(min.bytes, max.bytes);
-        return order > 0 || order == 0 && (min.kind == Kind.EXCLUSIVE || max.kind == Kind.EXCLUSIVE);
+        return order > 0 || (order == 0 && (min.kind == Kind.EXCLUSIVE || max.kind == Kind.EXCLUSIVE));
     }
 
     public boolean isAtOrAboveMin(byte[] bytes, int start, int end) {

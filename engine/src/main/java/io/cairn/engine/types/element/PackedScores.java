@@ -196,10 +196,10 @@ public final class PackedScores {
             int middle = (low + high) >>> 1;
             double other = score(middle);
             boolean before = other < score
-                    || other == score
+                    || (other == score
                             && Arrays.compareUnsigned(
                                             bytes, memberStart(middle), starts[middle + 1], member, 0, member.length)
-                                    < 0;
+                                    < 0);
             if (before) {
                 low = middle + 1;
             } else {

@@ -8,7 +8,7 @@ package io.cairn.engine.types.element;
 public record ScoreRange(double min, boolean minExclusive, double max, boolean maxExclusive) {
     /** Returns whether no score can be in the range. */
     public boolean isEmpty() {
-        return min > max || min == max && (minExclusive || maxExclusive);
+        return min > max || (min == max && (minExclusive || maxExclusive));
     }
 
     public boolean isAtOrAboveMin(double score) {

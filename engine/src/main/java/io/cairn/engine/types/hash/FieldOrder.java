@@ -54,7 +54,7 @@ final class FieldOrder {
             return false;
         }
         if (Math.max(field.length, value.length) > ELEMENT_BYTES_MAX
-                || isNew && hashes.length == FIELDS_MAX * Integer.BYTES) {
+                || (isNew && hashes.length == FIELDS_MAX * Integer.BYTES)) {
             drop();
             return true;
         }

@@ -235,7 +235,7 @@ public final class HashEdit {
     }
 
     private void forgetTime(byte[] field) {
-        if (isTimed() || packed == null && hasTimes()) {
+        if (isTimed() || (packed == null && hasTimes())) {
             expiry(field, NEVER);
         }
     }

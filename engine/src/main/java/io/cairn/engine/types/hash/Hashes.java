@@ -54,7 +54,7 @@ public final class Hashes {
         if (MetaRow.inRows(row)) {
             byte[] rowKey = ElementRows.key(MetaRow.version(row), field);
             byte[] value = batch.rows().get(Family.ROWS, rowKey);
-            return value == null || hides(batch, row) && isDue(batch, expiry(batch, row, field))
+            return value == null || (hides(batch, row) && isDue(batch, expiry(batch, row, field)))
                     ? null
                     : ElementRows.own(rowKey, value);
         }

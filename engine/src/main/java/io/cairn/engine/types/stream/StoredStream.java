@@ -259,7 +259,7 @@ public final class StoredStream {
      */
     public long trim(long keep, @Nullable StreamId before, int block, long max, Consumer<StreamId> gone) {
         long deleted = 0;
-        if (!mayDeleteBlock(block, keep, max) || before != null && !firstId.isBefore(before)) {
+        if (!mayDeleteBlock(block, keep, max) || (before != null && !firstId.isBefore(before))) {
             return 0;
         }
         if (block == 1 && (before != null || length - keep <= FEW)) {

@@ -114,7 +114,7 @@ final class StreamChunks extends ValueChunks {
             case MESSAGE -> {
                 StreamProducers.Message message = new StreamProducers(stream, batch.nowMillis()).message(rowKey);
                 boolean isOfNextEntry =
-                        message == null || message.id().isAfter(sent) && messages.put(message.id(), message) == null;
+                        message == null || (message.id().isAfter(sent) && messages.put(message.id(), message) == null);
                 if (!isOfNextEntry) {
                     return false; // XIDMPRECORD can refer to any entry, including one already sent.
                 }

@@ -55,7 +55,7 @@ final class StreamMeta {
         MetaRow.payloadLong(row, GROUPS, state.groups());
         int at = MetaRow.payloadStart(row) + WIDEST;
         for (int i = 0; i < Integer.BYTES; i++) {
-            row[at + i] = (byte) (widestBytes >>> 24 - 8 * i);
+            row[at + i] = (byte) (widestBytes >>> (24 - 8 * i));
         }
         if (!plain) {
             MetaRow.payloadLong(row, PRODUCERS, producers.durationSeconds());

@@ -121,7 +121,7 @@ final class ScoreCounts {
             return count == 0 && number != ScoreIndex.ROOT;
         }
         return count == 0
-                || entry > 0 && count + node.count(entry - 1) <= ScoreIndex.SEGMENT_MADE
-                || entry + 1 < node.entries() && count + node.count(entry + 1) <= ScoreIndex.SEGMENT_MADE;
+                || (entry > 0 && count + node.count(entry - 1) <= ScoreIndex.SEGMENT_MADE)
+                || (entry + 1 < node.entries() && count + node.count(entry + 1) <= ScoreIndex.SEGMENT_MADE);
     }
 }

@@ -148,7 +148,7 @@ final class ScoreNode {
         if (scoreBytes > 0 && key.length >= VERSION_BYTES + SCORE_BYTES) { // the score usually decides
             // A truncated score is padded with zeros: the shift discards the bytes that precede it in the row.
             long score =
-                    (long) LONG.get(row, from + scoreBytes - SCORE_BYTES) << Byte.SIZE * (SCORE_BYTES - scoreBytes);
+                    (long) LONG.get(row, from + scoreBytes - SCORE_BYTES) << (Byte.SIZE * (SCORE_BYTES - scoreBytes));
             int order = Long.compareUnsigned(score, (long) LONG.get(key, VERSION_BYTES));
             if (order != 0) {
                 return order > 0;

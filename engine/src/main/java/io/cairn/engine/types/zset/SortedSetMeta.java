@@ -123,7 +123,7 @@ final class SortedSetMeta {
         }
         boolean known = highest.length > 0;
         int toHighest = Arrays.compareUnsigned(key, Long.BYTES, key.length, highest, 0, highest.length);
-        if (first || known && toHighest >= 0) {
+        if (first || (known && toHighest >= 0)) {
             highestRemoved = false;
             changed |= toHighest != 0;
             highest = orUnknown(key);

@@ -56,7 +56,7 @@ class RocksCrashIT {
         for (int life = 0; life < LIVES; life++) {
             long flushed = live(seed, "boot " + (life - 1) / 2, random);
             RocksOptions others =
-                    options(seed, WINDOW_BYTES / 2 << random.nextInt(3)); // which cut the journal elsewhere
+                    options(seed, (WINDOW_BYTES / 2) << random.nextInt(3)); // which cut the journal elsewhere
             try (RocksRowStore opened = RocksRowStore.open(directory, others, "boot " + life / 2)) {
                 long last = number(opened.get(Family.EXPIRES, LAST, ReadOptions.DISK));
                 assertTrue(last >= flushed, last + " of " + flushed + " that were flushed");

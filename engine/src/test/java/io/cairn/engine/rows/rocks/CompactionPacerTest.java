@@ -76,7 +76,7 @@ class CompactionPacerTest {
             ingest(1024);
             long rate = pacer.update(0);
             assertEquals(database.level0Files(Family.ROWS) < 20, rate == 0, "limit " + rate);
-            assertTrue(before == 0 || rate < before && rate > 0.85 * before, before + " became " + rate);
+            assertTrue(before == 0 || (rate < before && rate > 0.85 * before), before + " became " + rate);
             before = rate;
         }
         assertTrue(before < 2 * MB, "limit " + before);

@@ -172,7 +172,7 @@ public class StreamsModelTest extends CollectionModelTest<StreamsModelTest.Model
                 }
             }
             StreamId last = first.get(first.size() - 1);
-            if (before != null && !last.isBefore(before)
+            if ((before != null && !last.isBefore(before))
                     || model.entries.size() - first.size() < keep
                     || deleted.size() + first.size() > most) {
                 break;

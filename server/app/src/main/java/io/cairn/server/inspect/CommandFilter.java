@@ -76,7 +76,7 @@ final class CommandFilter {
             return true;
         }
         boolean isInDatabase = db == ANY_DB || command.db() == db;
-        return isInDatabase && (patterns.isEmpty() || removesUnnamedKeys(command) || hasMatchingKey(command))
+        return (isInDatabase && (patterns.isEmpty() || removesUnnamedKeys(command) || hasMatchingKey(command)))
                 || hasMatchingOtherKey(command);
     }
 

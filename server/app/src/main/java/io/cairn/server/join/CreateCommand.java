@@ -135,7 +135,7 @@ public final class CreateCommand implements Callable<Integer> {
     private static boolean isClusterOf(NodeView node, List<NodeView> all) {
         boolean takesNewNodes = node.known().size() > 1 || node.isRestored();
         return node.isEstablished()
-                && all.stream().allMatch(other -> other.isRelatedTo(node) || takesNewNodes && other.isNew());
+                && all.stream().allMatch(other -> other.isRelatedTo(node) || (takesNewNodes && other.isNew()));
     }
 
     private void checkSettings(Layout layout) throws IOException {
@@ -166,7 +166,7 @@ public final class CreateCommand implements Callable<Integer> {
             }
         }
         boolean hasFewShards = layout.shards().size() < MIN_VOTERS;
-        if (replicas == 0 || hasFewShards && replicas + 1 < MIN_VOTERS) {
+        if (replicas == 0 || (hasFewShards && replicas + 1 < MIN_VOTERS)) {
             console.say("warning: this cluster cannot fail over by itself; give each shard three nodes");
         } else if (!asynchronous.isEmpty()) {
             console.say("warning: " + ACKS + " is not set on " + names(asynchronous) + ", so "

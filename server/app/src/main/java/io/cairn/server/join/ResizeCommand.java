@@ -131,7 +131,7 @@ public final class ResizeCommand implements Callable<Integer> {
 
     private static boolean followsListed(NodeView node, ClusterJoin join) {
         ClusterNode primary = node.find(node.myself().primaryId());
-        return node.myself().isPrimary() || primary != null && join.isListed(primary);
+        return node.myself().isPrimary() || (primary != null && join.isListed(primary));
     }
 
     private void migrate(NodeView first, ClusterJoin join) throws Pending, InterruptedException {

@@ -48,7 +48,7 @@ final class Rounds {
     static boolean isTransient(IOException e) {
         Throwable cause = e.getCause();
         return e instanceof Pending
-                || e instanceof RefusedException refused && refused.error().startsWith("LOADING")
+                || (e instanceof RefusedException refused && refused.error().startsWith("LOADING"))
                 || cause instanceof SocketException
                 || cause instanceof SocketTimeoutException
                 || cause instanceof UnknownHostException

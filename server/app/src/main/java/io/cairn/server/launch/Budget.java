@@ -75,7 +75,7 @@ final class Budget {
         for (String target : names(units)) {
             if (target.endsWith(".wants")) {
                 for (String unit : names(new File(units, target))) {
-                    if (unit.equals("cairn.service") || unit.startsWith("cairn@") && unit.endsWith(".service")) {
+                    if (unit.equals("cairn.service") || (unit.startsWith("cairn@") && unit.endsWith(".service"))) {
                         count++;
                     }
                 }

@@ -62,9 +62,9 @@ final class ClassArchive {
      */
     List<String> options(List<String> training, long memoryBytes) throws IOException, InterruptedException {
         boolean hasWork = isStale()
-                || Files.size(file) == 0
+                || (Files.size(file) == 0
                         && Files.isWritable(directory)
-                        && !leftovers().isEmpty();
+                        && !leftovers().isEmpty());
         if (hasWork && memoryBytes >= MIN_MEMORY_BYTES && Files.isWritable(directory)) {
             try (FileChannel lock =
                     FileChannel.open(Path.of(file + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
@@ -98,7 +98,7 @@ final class ClassArchive {
         FileTime created = Files.getLastModifiedTime(file);
         // Files from a package have a modification time before their installation, so compare the ctime too.
         return Files.getLastModifiedTime(jar).compareTo(created) > 0
-                || isInstalled && (isChangedAfter(jar, created) || isChangedAfter(javaCommand, created));
+                || (isInstalled && (isChangedAfter(jar, created) || isChangedAfter(javaCommand, created)));
     }
 
     private static boolean isChangedAfter(Path path, FileTime time) throws IOException {

@@ -127,7 +127,7 @@ final class Cluster implements Closeable {
     /** Finds a primary by its node ID, a prefix of the ID, or its address. */
     ClusterNode named(String name) {
         List<ClusterNode> found = primaries.values().stream()
-                .filter(each -> !name.isEmpty() && each.id().startsWith(name)
+                .filter(each -> (!name.isEmpty() && each.id().startsWith(name))
                         || each.address().equals(name))
                 .toList();
         if (found.size() != 1) {

@@ -191,7 +191,7 @@ final class ArchiveDestination implements Destination {
                 .mapToLong(Manifest::offset)
                 .max()
                 .orElse(-1);
-        return known.baseMillis() != 0 && baseOffset < 0 || !hasLastPart && baseOffset < known.position();
+        return (known.baseMillis() != 0 && baseOffset < 0) || (!hasLastPart && baseOffset < known.position());
     }
 
     private static List<Manifest> readableBases(Archive archive) throws IOException {

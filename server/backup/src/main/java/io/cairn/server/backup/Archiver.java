@@ -313,7 +313,7 @@ final class Archiver {
             return;
         }
         long bytes = wal.end() - held.position();
-        if (bytes > settings.get().maxBytes() || bytes > minBytes() && isDiskShort()) {
+        if (bytes > settings.get().maxBytes() || (bytes > minBytes() && isDiskShort())) {
             isReleased = true;
             held.close();
             pin = null;
@@ -439,7 +439,7 @@ final class Archiver {
         if (known == null
                 || !known.continuesIn(wal)
                 || !isPinned(wal, known.position())
-                || (isFlush || !isArchiveChecked) && destination.hasLost(known)) {
+                || ((isFlush || !isArchiveChecked) && destination.hasLost(known))) {
             begin(wal, known);
             return false;
         }
@@ -483,7 +483,7 @@ final class Archiver {
         Progress known = from;
         long timeout = settings.get().timeoutMillis();
         boolean isTime =
-                isFlush || timeout > 0 && clock.monotonicNanos() - sentNanos >= TimeUnit.MILLISECONDS.toNanos(timeout);
+                isFlush || (timeout > 0 && clock.monotonicNanos() - sentNanos >= TimeUnit.MILLISECONDS.toNanos(timeout));
         if (isTime && wal.end() > known.position()) {
             wal.sync();
         }

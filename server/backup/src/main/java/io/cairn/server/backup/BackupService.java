@@ -198,7 +198,7 @@ public final class BackupService implements AutoCloseable {
         long interval = TimeUnit.SECONDS.toMillis(configuration.number(BackupDirectives.BACKUP_INTERVAL));
         return progress != null
                 && now >= notBeforeMillis
-                && (progress.baseMillis() == 0 || interval > 0 && now - lastBaseMillis >= interval);
+                && (progress.baseMillis() == 0 || (interval > 0 && now - lastBaseMillis >= interval));
     }
 
     /**
@@ -245,7 +245,7 @@ public final class BackupService implements AutoCloseable {
         long started = clock.monotonicNanos();
         Storage named = location == null ? null : Locations.storage(location, timeout);
         Storage elsewhere =
-                named == null || destination instanceof ArchiveDestination own && own.isAt(named) ? null : named;
+                named == null || (destination instanceof ArchiveDestination own && own.isAt(named)) ? null : named;
         try {
             Files.createDirectories(workDir);
             CheckpointCopy copy = new CheckpointCopy(engine, workDir, version, () -> closed);

@@ -154,7 +154,7 @@ public final class Topology {
                 .filter(id -> !id.equals(myself.id()) && isWorking(id))
                 .count();
         return new Survival.Setup(
-                votes && (isSynchronous || hasCandidates && voters.size() > 2),
+                votes && (isSynchronous || (hasCandidates && voters.size() > 2)),
                 doMembersVote || remaining > voters.size() / 2,
                 id -> !isOutsideShard(id) && isWorking(id));
     }

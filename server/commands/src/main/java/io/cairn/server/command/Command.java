@@ -68,7 +68,7 @@ public record Command(
 
     /** Whether the call must run exclusively because its keys are not known in advance. */
     public boolean isExclusive(byte[][] args) {
-        return is(Flag.EXCLUSIVE) || otherKeys != null && !otherKeys.collect(0, args, (key, db) -> {});
+        return is(Flag.EXCLUSIVE) || (otherKeys != null && !otherKeys.collect(0, args, (key, db) -> {}));
     }
 
     /** Passes each key of a call and its database to {@code each}. {@code db} is the selected database. */

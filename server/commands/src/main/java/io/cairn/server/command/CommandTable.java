@@ -97,7 +97,7 @@ public final class CommandTable {
 
         /** Whether the keys must be locked before the command runs: it writes, or reads several keys atomically. */
         public boolean locks() {
-            return onlyKey == MANY_KEYS || onlyKey != NO_KEY && is(Flag.WRITE);
+            return onlyKey == MANY_KEYS || (onlyKey != NO_KEY && is(Flag.WRITE));
         }
 
         /** Whether a replicated or replayed call must run exclusively because its keys are not known in advance. */

@@ -127,7 +127,7 @@ public final class Doubles {
     }
 
     private static boolean isBlank(byte b) {
-        return b == ' ' || b >= '\t' && b <= '\r';
+        return b == ' ' || (b >= '\t' && b <= '\r');
     }
 
     /** Scans the longest number at a position in the text, yielding its value and its end. */
@@ -209,7 +209,7 @@ public final class Doubles {
 
         private void set(String number, boolean negative, boolean zero, int to) {
             double parsed = Double.parseDouble(number);
-            outOfRange = Double.isInfinite(parsed) || parsed == 0 && !zero;
+            outOfRange = Double.isInfinite(parsed) || (parsed == 0 && !zero);
             value = negative ? -parsed : parsed;
             end = to;
         }

@@ -50,7 +50,7 @@ public final class Expiry {
         public long dueMillis(Call call, int index, String command) {
             long time = call.integer(index);
             boolean seconds = this == EX || this == EXAT;
-            if (time <= 0 || seconds && time > Long.MAX_VALUE / MILLIS) {
+            if (time <= 0 || (seconds && time > Long.MAX_VALUE / MILLIS)) {
                 throw invalid(command);
             }
             long millis = seconds ? time * MILLIS : time;

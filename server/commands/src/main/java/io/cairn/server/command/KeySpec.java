@@ -172,8 +172,8 @@ public record KeySpec(Find find, String keyword, int begin, int last, int step, 
     public boolean isCountRight(byte[][] args) {
         // The last key must be an argument.
         return find != Find.COUNT
-                || begin < args.length
-                        && Numbers.parseLongOr(args[begin], 0) <= Math.floorDiv(args.length - begin - 2, step) + 1;
+                || (begin < args.length
+                        && Numbers.parseLongOr(args[begin], 0) <= Math.floorDiv(args.length - begin - 2, step) + 1);
     }
 
     /**

@@ -56,7 +56,7 @@ public final class Numbers {
             if (digit < 0 || digit > 9) {
                 return otherwise;
             }
-            if (value < Long.MIN_VALUE / 10 || value == Long.MIN_VALUE / 10 && digit > 8) {
+            if (value < Long.MIN_VALUE / 10 || (value == Long.MIN_VALUE / 10 && digit > 8)) {
                 return otherwise;
             }
             value = value * 10 - digit;
@@ -81,11 +81,11 @@ public final class Numbers {
             return value < 0 ? null : Long.valueOf(value);
         }
         int at = 0;
-        while (at < text.length && (text[at] == ' ' || text[at] >= '\t' && text[at] <= '\r')) {
+        while (at < text.length && (text[at] == ' ' || (text[at] >= '\t' && text[at] <= '\r'))) {
             at++;
         }
         boolean negative = at < text.length && text[at] == '-';
-        if (negative || at < text.length && text[at] == '+') {
+        if (negative || (at < text.length && text[at] == '+')) {
             at++;
         }
         String digits = new String(text, at, text.length - at, StandardCharsets.ISO_8859_1);

@@ -42,7 +42,7 @@ record ShortDecimal(long digits, int exponent) {
         /** The smallest power whose product with a number of this binary exponent fits {@link #MAX_POINT}. */
         static Power scaling(int binary) {
             // The estimate is never too high: 1233 / 4096 is just below log10(2), and the division rounds down.
-            int index = (((-binary - MAX_POINT - 8) * 1233 >> 12) - FIRST_POWER) / POWER_STEP;
+            int index = ((((-binary - MAX_POINT - 8) * 1233) >> 12) - FIRST_POWER) / POWER_STEP;
             while (POWERS[index].point(binary) > MAX_POINT) {
                 index++;
             }
@@ -57,7 +57,7 @@ record ShortDecimal(long digits, int exponent) {
         /** The upper half of the unsigned 128-bit product, rounded. */
         long times(long factor) {
             long high = Math.multiplyHigh(factor, significand) + factor + (factor < 0 ? significand : 0);
-            return high + (factor * significand >>> 63);
+            return high + ((factor * significand) >>> 63);
         }
     }
 
@@ -96,7 +96,7 @@ record ShortDecimal(long digits, int exponent) {
             }
         } else {
             do {
-                digits = digits * 10 + (rest * 10 >>> point);
+                digits = digits * 10 + ((rest * 10) >>> point);
                 rest = rest * 10 & (unit - 1);
                 width *= 10;
                 target *= 10;

@@ -87,7 +87,7 @@ public final class Answers {
         for (int i = 0; i < items.size(); i++) {
             Object field = i % 2 == 1 ? items.get(i - 1) : "";
             boolean wasActive = field.equals("$inactive") && !items.get(i).equals(-1L);
-            boolean hidden = pending && i == 2 || HIDDEN.contains(field) || wasActive;
+            boolean hidden = (pending && i == 2) || HIDDEN.contains(field) || wasActive;
             // Redis reports a negative lag after XSETID has lowered the number of added entries.
             boolean isNegativeLag = field.equals("$lag") && items.get(i) instanceof Long lag && lag < 0;
             timeless.add(hidden ? "hidden" : isNegativeLag ? 0L : timeless(items.get(i)));

@@ -97,7 +97,7 @@ final class LoggedFormsTest {
     /** What frames a unit, and keys that had expired and are deleted before. */
     private static boolean isFrame(byte[][] effect) {
         String name = word(effect[0]);
-        return List.of("select", "multi", "exec").contains(name) || name.equals("del") && effect.length == 2;
+        return List.of("select", "multi", "exec").contains(name) || (name.equals("del") && effect.length == 2);
     }
 
     private static boolean isDeclared(byte[][] args, byte[][] effect) {
@@ -117,8 +117,8 @@ final class LoggedFormsTest {
         return args.length == effect.length
                 && IntStream.range(0, args.length)
                         .allMatch(i -> Arrays.equals(args[i], effect[i])
-                                || !Doubles.isDecimal(args[i], 0)
-                                        && Doubles.parseOrNan(args[i]) == Doubles.parseOrNan(effect[i]));
+                                || (!Doubles.isDecimal(args[i], 0)
+                                        && Doubles.parseOrNan(args[i]) == Doubles.parseOrNan(effect[i])));
     }
 
     private static List<String> forms(byte[][] args) {

@@ -81,7 +81,7 @@ final class ReplayableTest {
                 random.nextInt(70),
                 random.nextInt(26) - 5,
                 3000, // decides between two forms of the same HyperLogLog
-                1L << 10 + random.nextInt(10),
+                1L << (10 + random.nextInt(10)),
                 1 + random.nextInt(5),
                 1 + random.nextInt(200),
                 1 + random.nextInt(20),

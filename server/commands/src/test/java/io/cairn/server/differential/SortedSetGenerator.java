@@ -161,13 +161,13 @@ final class SortedSetGenerator implements CommandGenerator {
         int keys = 1 + random.nextInt(3);
         command.arg(Draw.oneIn(random, 12) ? Draw.index(random) : Latin1.bytes(Integer.toString(keys)))
                 .keys(keys, keys);
-        if (weighs && Draw.oneIn(random, 3) || Draw.oneIn(random, 20)) {
+        if ((weighs && Draw.oneIn(random, 3)) || Draw.oneIn(random, 20)) {
             command.word("weights");
             for (int i = 0; i < keys; i++) {
                 command.arg(score(random));
             }
         }
-        if (weighs && Draw.oneIn(random, 3) || Draw.oneIn(random, 20)) {
+        if ((weighs && Draw.oneIn(random, 3)) || Draw.oneIn(random, 20)) {
             command.word("aggregate").word(new String[] {"sum", "min", "max", "mean"}[random.nextInt(4)]);
         }
         if (withScores || Draw.oneIn(random, 20)) {

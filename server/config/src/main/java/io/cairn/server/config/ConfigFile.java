@@ -255,7 +255,7 @@ public final class ConfigFile {
     private static void add(List<String> lines, Configuration configuration, Directive directive) {
         String value = configuration.text(directive);
         boolean isOfCluster = directive.equals(Directives.REPLICAOF) && configuration.isYes(ClusterDirectives.ENABLED);
-        if (isOfCluster || value.isEmpty() && directive.defaultValue().isEmpty()) {
+        if (isOfCluster || (value.isEmpty() && directive.defaultValue().isEmpty())) {
             return; // the value is in nodes.conf or is unset, so drop the line
         }
         for (String words : directive.lines(value)) {

@@ -101,7 +101,7 @@ public final class ConfigReader {
             boolean needsValue = words.size() == 1 && !words.get(0).equalsIgnoreCase("save");
             int begin = at;
             while (at < args.size()
-                    && (needsValue && at == begin || !args.get(at).startsWith("--"))) {
+                    && ((needsValue && at == begin) || !args.get(at).startsWith("--"))) {
                 words.add(args.get(at++));
             }
             String text = String.join(" ", args.subList(begin - 1, at));

@@ -35,7 +35,7 @@ public final class ConfigText {
         int from = 0;
         for (int at = 0; at <= text.length; at++) {
             boolean isLast = at + 1 >= text.length;
-            if (at == text.length || text[at] == '\n' || text[at] == '\r' && (isLast || text[at + 1] != '\n')) {
+            if (at == text.length || text[at] == '\n' || (text[at] == '\r' && (isLast || text[at + 1] != '\n'))) {
                 boolean endsWithBoth = at < text.length && text[at] == '\n' && at > from && text[at - 1] == '\r';
                 lines.add(Arrays.copyOfRange(text, from, endsWithBoth ? at - 1 : at));
                 from = at + 1;

@@ -404,7 +404,7 @@ public record Directive(
             boolean arePlain = List.of(value.split(" ", -1)).stream().allMatch(Directive::isPlain);
             return List.of(arePlain ? value : quoted(value));
         }
-        boolean isMemory = kind == Kind.MEMORY || kind == Kind.MEMORY_SHARE && !value.endsWith("%");
+        boolean isMemory = kind == Kind.MEMORY || (kind == Kind.MEMORY_SHARE && !value.endsWith("%"));
         return List.of(isMemory ? memory(Long.parseLong(value)) : quoted(value));
     }
 

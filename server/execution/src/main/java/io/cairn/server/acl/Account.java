@@ -42,7 +42,7 @@ public final class Account {
     /** Whether a client can act as this user without authenticating. */
     public boolean isOpen() {
         User now = user;
-        return now == null || now.isOn() && now.isOpen();
+        return now == null || (now.isOn() && now.isOpen());
     }
 
     /** Whether the user may subscribe to a channel or a channel pattern. */

@@ -31,7 +31,7 @@ public record Denial(Reason reason, byte[] object, int argument) {
     /** Whether this denial occurred later in the checks than {@code other}. */
     boolean isBehind(Denial other) {
         int order = reason.compareTo(other.reason);
-        return order > 0 || order == 0 && argument > other.argument;
+        return order > 0 || (order == 0 && argument > other.argument);
     }
 
     /** The error for the denied client, which does not reveal the key or channel. */

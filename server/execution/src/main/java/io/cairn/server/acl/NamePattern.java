@@ -59,7 +59,7 @@ final class NamePattern {
             return false;
         }
         // A user's patterns often share a prefix, so compare the last byte first.
-        return length == 0 || key[length - 1] == begin[length - 1] && Arrays.equals(key, 0, length, begin, 0, length);
+        return length == 0 || (key[length - 1] == begin[length - 1] && Arrays.equals(key, 0, length, begin, 0, length));
     }
 
     /** Formats the pattern as a key rule. */

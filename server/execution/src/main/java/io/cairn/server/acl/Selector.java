@@ -173,7 +173,7 @@ record Selector(
 
     /** Rejects a pattern that cannot be written in a line of rules. */
     private static String named(String pattern) {
-        if (pattern.chars().anyMatch(c -> c == 0 || c == ' ' || c >= '\t' && c <= '\r')) {
+        if (pattern.chars().anyMatch(c -> c == 0 || c == ' ' || (c >= '\t' && c <= '\r'))) {
             throw AclException.syntax();
         }
         return pattern;

@@ -151,7 +151,7 @@ public final class BlockedClientServer {
         for (DbKey key : changed) {
             ValueType type = typeOf(key.db(), key.key());
             boolean found = type != null && waiters.any(key.db(), type, key.key());
-            if (found || waiters.anyNoticesLoss() && waiters.any(key.db(), key.key())) {
+            if (found || (waiters.anyNoticesLoss() && waiters.any(key.db(), key.key()))) {
                 ready.add(new Ready(key.db(), ByteBuffer.wrap(key.key())));
             }
         }

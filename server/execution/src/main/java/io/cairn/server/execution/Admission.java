@@ -168,9 +168,9 @@ public final class Admission {
                 return Reply.error(reason);
             }
         }
-        boolean writes = entry.is(Flag.WRITE) || entry == exec && transaction.writes();
+        boolean writes = entry.is(Flag.WRITE) || (entry == exec && transaction.writes());
         if (writes) {
-            boolean adds = entry.is(Flag.DENYOOM) || entry == exec && transaction.needsMemory();
+            boolean adds = entry.is(Flag.DENYOOM) || (entry == exec && transaction.needsMemory());
             String reason = adds ? context.writeError() : context.failure();
             if (reason == null) {
                 reason = policy.refusesWrite(session);
@@ -186,7 +186,7 @@ public final class Admission {
         if (session.kind() == Session.Kind.PUBSUB && session.isListening() && !runsWhileListening[entry.index()]) {
             return Reply.error("ERR Can't execute '" + entry.command().name() + LISTENING);
         }
-        if (!entry.is(Flag.STALE) || entry == exec && transaction.needsFreshData()) {
+        if (!entry.is(Flag.STALE) || (entry == exec && transaction.needsFreshData())) {
             String reason = policy.refusesStale();
             if (reason != null) {
                 return Reply.error(reason);
@@ -203,7 +203,7 @@ public final class Admission {
     }
 
     private boolean needsMemory(Transaction transaction, CommandTable.Entry entry) {
-        return entry.is(Flag.DENYOOM) || entry == exec && transaction.needsMemory();
+        return entry.is(Flag.DENYOOM) || (entry == exec && transaction.needsMemory());
     }
 
     private static boolean isDebug(CommandTable.Entry entry) {

@@ -73,11 +73,11 @@ final class DryRuns {
         int only = entry.onlyKey();
         return accessesOnlyKeys(entry)
                 && (entry.locks()
-                        || only < request.args().length && prefetcher.isKnownInRows(db, request.args()[only]));
+                        || (only < request.args().length && prefetcher.isKnownInRows(db, request.args()[only])));
     }
 
     private static boolean accessesOnlyKeys(CommandTable.Entry entry) {
-        return (entry.isPlain() || entry.is(Flag.BLOCKING) && entry.onlyKey() != 0)
+        return (entry.isPlain() || (entry.is(Flag.BLOCKING) && entry.onlyKey() != 0))
                 && !entry.is(Flag.REMOTE)
                 && !entry.is(Flag.RUNS_SCRIPT);
     }

@@ -33,7 +33,7 @@ final class MonitorFeed {
 
     /** Reports a command with an explicit database and source address. */
     static void report(CommandBatch batch, int db, String from, CommandTable.Entry entry, byte[][] args) {
-        if (entry.is(Flag.ADMIN) || entry.is(Flag.SKIP_MONITOR) && !isReportedFirst(entry)) {
+        if (entry.is(Flag.ADMIN) || (entry.is(Flag.SKIP_MONITOR) && !isReportedFirst(entry))) {
             return;
         }
         Instant now = batch.clock().wallInstant();

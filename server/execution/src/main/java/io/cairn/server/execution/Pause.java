@@ -86,7 +86,7 @@ public final class Pause {
         Writer writer = entry.is(Flag.PUBSUB) ? Writer.PUBLISHER : Writer.CLIENT;
         boolean onlyReads = entry.is(Flag.READONLY) && !entry.is(Flag.MAY_REPLICATE);
         boolean slow = !onlyReads && !admission.mayWrite(batch.mayWaitForDisk() ? Writer.POOLED_CLIENT : writer);
-        if (!isOn && !slow || session.kind() == Session.Kind.REPLICA) {
+        if ((!isOn && !slow) || session.kind() == Session.Kind.REPLICA) {
             return null;
         }
         State now;

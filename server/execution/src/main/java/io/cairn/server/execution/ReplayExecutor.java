@@ -108,7 +108,7 @@ public final class ReplayExecutor implements CommandExecutor {
 
     private @Nullable Session caller(CommandTable.Entry entry, int db) {
         Session session = client;
-        if (session == null || !entry.is(Flag.RUNS_SCRIPT) && !entry.is(Flag.BLOCKING)) {
+        if (session == null || (!entry.is(Flag.RUNS_SCRIPT) && !entry.is(Flag.BLOCKING))) {
             return null;
         }
         session.db(db);

@@ -40,17 +40,17 @@ public final class Requirements {
 
     /** Whether the command is declared to write. A script may write even if this is false. */
     boolean writes(Session session, CommandTable.Entry entry) {
-        return entry.is(Flag.WRITE) || isExec(entry) && session.transaction().writes();
+        return entry.is(Flag.WRITE) || (isExec(entry) && session.transaction().writes());
     }
 
     boolean runsScript(Session session, CommandTable.Entry entry) {
         return entry.is(Flag.RUNS_SCRIPT)
-                || isExec(entry) && session.transaction().runsScript();
+                || (isExec(entry) && session.transaction().runsScript());
     }
 
     /** Whether the command must not be served from stale data. */
     boolean needsFreshData(Session session, CommandTable.Entry entry) {
-        return !entry.is(Flag.STALE) || isExec(entry) && session.transaction().needsFreshData();
+        return !entry.is(Flag.STALE) || (isExec(entry) && session.transaction().needsFreshData());
     }
 
     /**
@@ -59,7 +59,7 @@ public final class Requirements {
      */
     boolean needsCommit(Session session, CommandTable.Entry entry) {
         return entry.is(Flag.WHOLE_KEYSPACE)
-                || isExec(entry) && !session.watched().isEmpty();
+                || (isExec(entry) && !session.watched().isEmpty());
     }
 
     /** Whether the command preempts other batches instead of waiting for them indefinitely. */
@@ -98,7 +98,7 @@ public final class Requirements {
     }
 
     private static boolean runsOnce(CommandTable.Entry entry) {
-        return entry.is(Flag.PUBSUB) && entry.is(Flag.NOSCRIPT) || entry.is(Flag.REMOTE);
+        return (entry.is(Flag.PUBSUB) && entry.is(Flag.NOSCRIPT)) || entry.is(Flag.REMOTE);
     }
 
     /** Whether the command must run while no other batch is in progress. */

@@ -104,7 +104,7 @@ public final class Scheduler implements AutoCloseable {
         if (entry.is(Flag.REMOTE)) {
             return WorkerPool.Lane.REMOTE;
         }
-        if (entry.is(Flag.ADMIN) && entry.is(Flag.OFF_LOOP) || transactions.any(session, entry, Flag.PREEMPTS)) {
+        if ((entry.is(Flag.ADMIN) && entry.is(Flag.OFF_LOOP)) || transactions.any(session, entry, Flag.PREEMPTS)) {
             return WorkerPool.Lane.OPERATOR;
         }
         return transactions.any(session, entry, Flag.RUNS_SCRIPT) ? WorkerPool.Lane.SCRIPT : WorkerPool.Lane.DISK;

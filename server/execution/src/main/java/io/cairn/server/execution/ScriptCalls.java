@@ -51,7 +51,7 @@ public final class ScriptCalls implements ScriptedCommands {
     @Override
     public boolean mayCall(Session session, byte[][] args) {
         CommandTable.Entry entry = table.get().find(args);
-        if (entry == null || entry.isContainer() && args.length > 1) {
+        if (entry == null || (entry.isContainer() && args.length > 1)) {
             throw new CommandException("ERR Invalid command passed to redis.acl_check_cmd()");
         }
         if (!entry.command().accepts(args.length)) {

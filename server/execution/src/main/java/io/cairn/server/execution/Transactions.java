@@ -135,9 +135,9 @@ public final class Transactions {
     /** Whether the command has the flag or, for EXEC, whether any queued command has it. */
     boolean any(Session session, CommandTable.Entry entry, Flag flag) {
         return entry.is(flag)
-                || isExec(entry)
+                || (isExec(entry)
                         && session.transaction().queue().stream()
-                                .anyMatch(queued -> queued.entry().is(flag));
+                                .anyMatch(queued -> queued.entry().is(flag)));
     }
 
     /**

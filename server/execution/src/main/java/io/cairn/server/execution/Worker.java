@@ -240,7 +240,7 @@ public final class Worker implements Committer {
     }
 
     private boolean tryLock(int db, byte[] key, boolean isLateRead, LockMode mode) {
-        return isLateRead || mode == LockMode.SHARED ? batch.tryLockForRead(db, key, mode) : batch.tryLock(db, key);
+        return (isLateRead || mode == LockMode.SHARED) ? batch.tryLockForRead(db, key, mode) : batch.tryLock(db, key);
     }
 
     /**
@@ -285,9 +285,9 @@ public final class Worker implements Committer {
                 batch.isolation().begin();
             }
             batch.beginUnit(requirements.writes(session, entry)
-                    || requirements.runsScript(session, entry)
+                    || (requirements.runsScript(session, entry)
                             && transactions.isPrimary()
-                            && !batch.mode().lacksReplicas());
+                            && !batch.mode().lacksReplicas()));
             if (isMonitored && MonitorFeed.isReportedFirst(entry)) {
                 MonitorFeed.report(batch, session, entry, args);
                 isMonitored = false;

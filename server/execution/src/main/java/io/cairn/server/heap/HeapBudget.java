@@ -138,7 +138,7 @@ public final class HeapBudget implements SharedHeap {
      */
     synchronized boolean take(HeapShare share, long bytes, Runnable later) {
         HeapShare first = waiting.peek();
-        boolean isNext = first == null || share.bytes > 0 && first.bytes == 0;
+        boolean isNext = first == null || (share.bytes > 0 && first.bytes == 0);
         if (isNext && fits(share, bytes)) {
             add(share, bytes);
             return true;
@@ -208,9 +208,9 @@ public final class HeapBudget implements SharedHeap {
     private boolean fits(HeapShare share, long bytes) {
         boolean isAlone = takenBytes + changedBytes == 0;
         return Math.min(bytes, maxBytes) <= freeBytes() + (isAlone ? heldBytes() : -rows.datasetExcessBytes())
-                || share.bytes > 0
+                || (share.bytes > 0
                         && changedBytes == 0
-                        && shares.stream().allMatch(each -> each == share || each.wantedBytes > 0);
+                        && shares.stream().allMatch(each -> each == share || each.wantedBytes > 0));
     }
 
     private long freeBytes() {
@@ -221,7 +221,7 @@ public final class HeapBudget implements SharedHeap {
 
     @Override
     public synchronized boolean take(long bytes, boolean anyway) {
-        boolean isThere = anyway || waiting.isEmpty() && bytes <= freeBytes() - rows.datasetExcessBytes();
+        boolean isThere = anyway || (waiting.isEmpty() && bytes <= freeBytes() - rows.datasetExcessBytes());
         changedBytes += isThere ? bytes : 0;
         return isThere;
     }

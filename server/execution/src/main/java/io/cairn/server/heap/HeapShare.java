@@ -141,7 +141,7 @@ public final class HeapShare {
         boolean isExcused = isServed
                 || movedBytes >= MIN_MOVED_BYTES
                 || !blocksOthers
-                || isEmpty && !isSending && !heapBudget.isHeldBy(this);
+                || (isEmpty && !isSending && !heapBudget.isHeldBy(this));
         // No client can make progress while this process is stalled, so a late call counts as one second at most.
         stillMillis += askedMillis < 0 ? 0 : Math.min(nowMillis - askedMillis, MOMENT_MILLIS);
         askedMillis = nowMillis;

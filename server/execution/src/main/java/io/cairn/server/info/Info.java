@@ -84,7 +84,7 @@ public final class Info {
         Predicate<InfoSection> named =
                 section -> wanted.contains(section.title().toLowerCase(Locale.ROOT));
         String text = Stream.concat(
-                        sections.stream().filter(named.or(section -> all || defaults && section.byDefault())),
+                        sections.stream().filter(named.or(section -> all || (defaults && section.byDefault()))),
                         derived.stream().filter(named))
                 .map(section -> "# " + section.title() + "\r\n"
                         + section.collect(call.batch(), atReset, false).lines())

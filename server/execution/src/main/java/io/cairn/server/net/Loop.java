@@ -340,7 +340,7 @@ final class Loop {
         return services.counters().isMonitored()
                 || entry.is(Flag.MAY_REPLICATE)
                 || worker.requirements().isExec(entry)
-                || entry.is(Flag.WRITE) && services.context().settings().wantedEvents() != 0;
+                || (entry.is(Flag.WRITE) && services.context().settings().wantedEvents() != 0);
     }
 
     /**
@@ -460,7 +460,7 @@ final class Loop {
                     runReaders();
                     continue;
                 }
-                boolean continues = !unfinished.isEmpty() && (ready.isEmpty() || isUnfinishedDue && !ranUnfinished);
+                boolean continues = !unfinished.isEmpty() && (ready.isEmpty() || (isUnfinishedDue && !ranUnfinished));
                 ranUnfinished |= continues;
                 run((continues ? unfinished : ready).remove());
             }

@@ -122,7 +122,7 @@ final class ApiFunctions {
             throw new CommandException("ERR redis.setresp() requires one argument.");
         }
         Double version = Lua.number(args[0]);
-        if (version == null || version != 2 && version != 3) {
+        if (version == null || (version != 2 && version != 3)) {
             throw new CommandException("ERR RESP version must be 2 or 3.");
         }
         return (int) (double) version;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LuaMemory {
     /** A quarter of the heap; half of it is reserved for client requests and replies. */
-    private static final long MAX_TOTAL_KIB = Runtime.getRuntime().maxMemory() / 4 >> 10;
+    private static final long MAX_TOTAL_KIB = (Runtime.getRuntime().maxMemory() / 4) >> 10;
 
     private static final long MAX_KIB = Math.min(1 << 20, MAX_TOTAL_KIB);
     private static final long LITTLE_KIB = MAX_KIB / 64;

@@ -198,7 +198,7 @@ public final class ScriptCommands {
     }
 
     private Reply flush(Call call) {
-        if (call.count() > 3 || call.count() == 3 && !call.is(2, "sync") && !call.is(2, "async")) {
+        if (call.count() > 3 || (call.count() == 3 && !call.is(2, "sync") && !call.is(2, "async"))) {
             throw new CommandException("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
         }
         scripts.flush();

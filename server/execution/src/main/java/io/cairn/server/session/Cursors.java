@@ -51,7 +51,7 @@ public final class Cursors {
         places.put(cursor, new Place(db, lastKey, from));
         keyBytes += lastKey.length;
         Iterator<Place> eldest = places.values().iterator();
-        while (places.size() > PLACES_MAX || keyBytes > KEY_BYTES_MAX && places.size() > 1) {
+        while (places.size() > PLACES_MAX || (keyBytes > KEY_BYTES_MAX && places.size() > 1)) {
             keyBytes -= eldest.next().lastKey().length;
             eldest.remove();
         }

@@ -147,8 +147,8 @@ public final class Transaction {
     public boolean readsKeyspace() {
         for (Queued queued : queue) {
             CommandTable.Entry entry = queued.entry();
-            if (entry.is(Flag.WHOLE_KEYSPACE) && entry.is(Flag.READONLY)
-                    || entry.command().name().equals("info") && includesKeyspaceSection(queued.args())) {
+            if ((entry.is(Flag.WHOLE_KEYSPACE) && entry.is(Flag.READONLY))
+                    || (entry.command().name().equals("info") && includesKeyspaceSection(queued.args()))) {
                 return true;
             }
         }

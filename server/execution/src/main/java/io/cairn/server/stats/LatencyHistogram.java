@@ -50,7 +50,7 @@ public final class LatencyHistogram {
     /** The upper bound of a bucket. */
     private static long upperBoundNanos(int bucket) {
         int shift = Math.max(0, bucket / SUBS - 1);
-        return ((long) (bucket - shift * SUBS) + 1 << shift) - 1;
+        return (((long) (bucket - shift * SUBS) + 1) << shift) - 1;
     }
 
     /** Number of calls. */

@@ -241,8 +241,8 @@ final class BlockingStreamsIT {
         // Redis at the next XADD.
         return namesSeveral(waiting)
                 && (lines.contains("SWAPDB")
-                        || waiting.startsWith("XREAD ") && lines.contains("RENAME")
-                        || waiting.startsWith("XREADGROUP") && lines.startsWith("[XREADGROUP GROUP g "));
+                        || (waiting.startsWith("XREAD ") && lines.contains("RENAME"))
+                        || (waiting.startsWith("XREADGROUP") && lines.startsWith("[XREADGROUP GROUP g ")));
     }
 
     private static boolean namesSeveral(String line) {

@@ -68,8 +68,8 @@ record Keys(Map<String, Object> values) {
     private static boolean expiresSoon(Object time) {
         String millis = time.toString();
         return millis.matches("[:$]?-2")
-                || millis.matches("[:$]?[0-9]+")
-                        && Long.parseLong(millis.replaceAll("[^0-9]", "")) < System.currentTimeMillis() + SOON_MILLIS;
+                || (millis.matches("[:$]?[0-9]+")
+                        && Long.parseLong(millis.replaceAll("[^0-9]", "")) < System.currentTimeMillis() + SOON_MILLIS);
     }
 
     /** The first key that differs; null if none does. */

@@ -343,7 +343,7 @@ class LogIT {
             if (command.size() == 1) {
                 assertTrue(Files.readString(output).contains("is sound: errors=0 warnings=0 keys=3 "));
             } else {
-                assertTrue(Files.size(output) > 2L * heapMegabytes << 20);
+                assertTrue(Files.size(output) > (2L * heapMegabytes) << 20);
             }
         }
     }

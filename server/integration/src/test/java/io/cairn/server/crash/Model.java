@@ -154,8 +154,8 @@ final class Model {
     void tidy(String key) {
         @Nullable Entry entry = entries.get(key);
         if (entry != null
-                && (entry.value instanceof java.util.Collection<?> elements && elements.isEmpty()
-                        || entry.value instanceof Map<?, ?> map && map.isEmpty())) {
+                && ((entry.value instanceof java.util.Collection<?> elements && elements.isEmpty())
+                        || (entry.value instanceof Map<?, ?> map && map.isEmpty()))) {
             entries.remove(key);
         }
     }

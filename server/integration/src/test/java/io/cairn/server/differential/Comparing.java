@@ -79,9 +79,9 @@ public enum Comparing {
                 return agree;
             }
             return ours.equals(theirs)
-                    || DISTANCE.matcher(ours.toString()).matches()
+                    || (DISTANCE.matcher(ours.toString()).matches()
                             && DISTANCE.matcher(theirs.toString()).matches()
-                            && Math.abs(number(ours) - number(theirs)) < TOLERANCE;
+                            && Math.abs(number(ours) - number(theirs)) < TOLERANCE);
         }
     },
     /** As DISTANCES, but the distances become scores; both sides forget what they stored if they do not quite agree. */
@@ -93,7 +93,7 @@ public enum Comparing {
                 for (int i = 0; agree && i < one.size(); i++) {
                     boolean score = i % 2 == 1;
                     agree = one.get(i).equals(other.get(i))
-                            || score && isNear(number(one.get(i)), number(other.get(i)));
+                            || (score && isNear(number(one.get(i)), number(other.get(i))));
                 }
                 return agree;
             }
@@ -105,11 +105,11 @@ public enum Comparing {
         @Override
         boolean agree(Object ours, Object theirs) {
             return ours.equals(theirs)
-                    || ours instanceof Long one
+                    || (ours instanceof Long one
                             && theirs instanceof Long other
                             && one >= 0
                             && other >= 0
-                            && Math.abs(one - other) <= CLOCK_TOLERANCE;
+                            && Math.abs(one - other) <= CLOCK_TOLERANCE);
         }
     },
     /** Lists of the same length, or the same kind of answer: what is in it is chance. */
@@ -120,7 +120,7 @@ public enum Comparing {
                 return one.size() == other.size();
             }
             return ours.equals(theirs)
-                    || kind(ours).equals(kind(theirs)) && !kind(ours).equals("-");
+                    || (kind(ours).equals(kind(theirs)) && !kind(ours).equals("-"));
         }
     },
     /** Replies of OBJECT ENCODING that are of one {@linkplain Answers#encodingClass class} for some type. */

@@ -74,7 +74,7 @@ final class EffectsIT {
                 Object theirs = peer.call(args);
                 String what = "seed " + seed + ": " + Answers.text(args) + " -> " + ours + " / " + theirs;
                 List<String> appended = lines(parse(ByteBuffer.wrap(peer.appendedSince(theirStart))));
-                if (isSearchForPlaces(args) || isHistory(args) || appended.isEmpty() && isRefusedBitfield(args, ours)) {
+                if (isSearchForPlaces(args) || isHistory(args) || (appended.isEmpty() && isRefusedBitfield(args, ours))) {
                     continue;
                 }
                 assertEquals(appended, lines(node.effects(ourStart)), what);
@@ -130,7 +130,7 @@ final class EffectsIT {
             String name = new String(command[0], StandardCharsets.US_ASCII).toLowerCase(Locale.ROOT);
             boolean frame = List.of("select", "multi", "exec").contains(name);
             boolean createsConsumer = command.length > 1 && name(command[1]).equals("createconsumer");
-            if (frame || createsConsumer || name.equals("del") && command.length == 2) {
+            if (frame || createsConsumer || (name.equals("del") && command.length == 2)) {
                 continue;
             }
             StringBuilder line = new StringBuilder(name);

@@ -112,7 +112,7 @@ public final class OddCalls {
                             ? SMALL.get(random.nextInt(SMALL.size()))
                             : one(random, isNumber ? LARGE : kind < 5 ? STRINGS : kind < 7 ? TABLES : OTHERS));
         }
-        if (!withAll && (INEXACT.contains(function) || isLarge && COUNTING.contains(function))) {
+        if (!withAll && (INEXACT.contains(function) || (isLarge && COUNTING.contains(function)))) {
             return draw(random, false);
         }
         return "return " + function + "(" + String.join(",", arguments) + ")";

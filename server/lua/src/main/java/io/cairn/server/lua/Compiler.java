@@ -250,8 +250,8 @@ public final class Compiler extends Emitter {
                 || value instanceof Tree.Global
                 || value instanceof Tree.Index
                 || value instanceof Tree.Lambda
-                || value instanceof Tree.Operation operation && arithmetic(operation.operator) >= 0
-                || value instanceof Tree.Operation other && other.operator == Lexer.CONCAT;
+                || (value instanceof Tree.Operation operation && arithmetic(operation.operator) >= 0)
+                || (value instanceof Tree.Operation other && other.operator == Lexer.CONCAT);
     }
 
     private void store(Expression target, int value, int line) {

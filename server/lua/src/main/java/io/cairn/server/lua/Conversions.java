@@ -146,7 +146,7 @@ final class Conversions {
         while (to > from && isSpace(bytes[to - 1])) {
             to--;
         }
-        if (from == to || to - from > 1000 && !hasOnlyDigits(bytes, from, to)) {
+        if (from == to || (to - from > 1000 && !hasOnlyDigits(bytes, from, to))) {
             return null;
         }
         long whole = 0;
@@ -164,7 +164,7 @@ final class Conversions {
 
     private static boolean hasOnlyDigits(byte[] bytes, int from, int to) {
         for (int i = from; i < to; i++) {
-            if (!(bytes[i] >= '0' && bytes[i] <= '9' || ".eE+-xXabcdfABCDF".indexOf(bytes[i]) >= 0)) {
+            if (!((bytes[i] >= '0' && bytes[i] <= '9') || ".eE+-xXabcdfABCDF".indexOf(bytes[i]) >= 0)) {
                 return false;
             }
         }
@@ -218,7 +218,7 @@ final class Conversions {
     }
 
     static boolean isSpace(int ch) {
-        return ch == ' ' || ch >= '\t' && ch <= '\r';
+        return ch == ' ' || (ch >= '\t' && ch <= '\r');
     }
 
     /** Truncates to 64 bits. A number out of range becomes {@code Long.MIN_VALUE}. */

@@ -61,7 +61,7 @@ public final class DeprecatedFunctions {
         if (left < 0) {
             throw lua.error("no function environment for tail call at level " + level);
         }
-        if (at == null || at.function == null && at.depth <= 1) { // the host's frames do not count as levels
+        if (at == null || (at.function == null && at.depth <= 1)) { // the host's frames do not count as levels
             throw lua.badArgument(1, "invalid level");
         }
         return at.function;

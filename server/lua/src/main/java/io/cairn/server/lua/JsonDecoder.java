@@ -172,7 +172,7 @@ final class JsonDecoder {
         int first = ch();
         if (first == '"') {
             return string();
-        } else if (first == '-' || first >= '0' && first <= '9') {
+        } else if (first == '-' || (first >= '0' && first <= '9')) {
             return number();
         } else if (first == 't' && accept("true")) {
             return true;

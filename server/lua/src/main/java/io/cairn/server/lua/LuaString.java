@@ -77,7 +77,7 @@ public final class LuaString implements Comparable<LuaString> {
 
     @Override
     public boolean equals(Object other) {
-        return this == other || other instanceof LuaString string && isSame(string);
+        return this == other || (other instanceof LuaString string && isSame(string));
     }
 
     boolean isSame(LuaString other) {

@@ -106,7 +106,7 @@ public final class LuaTable {
         int slot = key.hashCode() & all.length - 1;
         do {
             Object known = all[slot];
-            if (known == key || known instanceof LuaString string && string.isSame(key)) {
+            if (known == key || (known instanceof LuaString string && string.isSame(key))) {
                 return values[slot];
             }
             slot = links[slot];

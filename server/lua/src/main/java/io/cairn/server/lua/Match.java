@@ -285,7 +285,7 @@ final class Match {
 
     private boolean isInSet(int ch, int opening, int closing) {
         if (closing - opening > LONG_SET) {
-            lua.work(closing - opening >> 2);
+            lua.work((closing - opening) >> 2);
         }
         int p = opening;
         boolean found = true;
@@ -322,7 +322,7 @@ final class Match {
             case 'p' -> is = ch > 32 && ch < 127 && !isAlphabetic(ch) && !(ch >= '0' && ch <= '9');
             case 's' -> is = Conversions.isSpace(ch);
             case 'u' -> is = ch >= 'A' && ch <= 'Z';
-            case 'w' -> is = isAlphabetic(ch) || ch >= '0' && ch <= '9';
+            case 'w' -> is = isAlphabetic(ch) || (ch >= '0' && ch <= '9');
             case 'x' -> is = ch < 128 && Character.digit(ch, 16) >= 0;
             case 'z' -> is = ch == 0;
             default -> {
@@ -336,7 +336,7 @@ final class Match {
     }
 
     private static boolean isAlphabetic(int ch) {
-        return ch >= 'a' && ch <= 'z' || ch >= 'A' && ch <= 'Z';
+        return (ch >= 'a' && ch <= 'z') || (ch >= 'A' && ch <= 'Z');
     }
 
     // ---- captures

@@ -90,7 +90,7 @@ public final class MessagePackLibrary {
         private void number(int first, long value, int bytes) {
             out.write(first);
             for (int i = bytes - 1; i >= 0; i--) {
-                out.write((int) (value >>> 8 * i));
+                out.write((int) (value >>> (8 * i)));
             }
         }
 
@@ -298,7 +298,7 @@ public final class MessagePackLibrary {
             for (long i = 0; i < count; i++) {
                 Object key = value(slots + 1);
                 Object value = value(slots + 2);
-                if (key == null || key instanceof Double number && number.isNaN()) {
+                if (key == null || (key instanceof Double number && number.isNaN())) {
                     throw lua.raise(LuaString.latin(key == null ? "table index is nil" : "table index is NaN"));
                 }
                 map.put(key, value);

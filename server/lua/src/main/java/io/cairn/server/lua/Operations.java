@@ -168,7 +168,7 @@ abstract class Operations {
         if (Double.isNaN(m) && n != 0) {
             return Math.abs(n % 2) == 1 ? Double.NaN : m; // glibc drops the sign for an odd exponent
         }
-        return m == 1 || m == -1 && Double.isInfinite(n) ? 1 : Math.pow(m, n);
+        return m == 1 || (m == -1 && Double.isInfinite(n)) ? 1 : Math.pow(m, n);
     }
 
     @Nullable
@@ -262,7 +262,7 @@ abstract class Operations {
         if (x instanceof Double m && y instanceof Double n) {
             return m.doubleValue() == n.doubleValue();
         }
-        return x == y || x != null && x.equals(y);
+        return x == y || (x != null && x.equals(y));
     }
 
     boolean isEqual(@Nullable Object x, @Nullable Object y) {

@@ -446,7 +446,7 @@ final class Parser {
         if (instruction < 0
                 || !(left instanceof Tree.Constant first && first.value instanceof Double m)
                 || !(right instanceof Tree.Constant second && second.value instanceof Double n)
-                || n == 0 && (operator == '/' || operator == '%')) {
+                || (n == 0 && (operator == '/' || operator == '%'))) {
             return null;
         }
         double result = Lua.calculate(instruction, m, n);

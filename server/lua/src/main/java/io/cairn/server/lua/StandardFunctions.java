@@ -97,7 +97,7 @@ public final class StandardFunctions {
     private static Object setMetatable(Lua lua, @Nullable Object[] args) {
         LuaTable table = Arguments.table(lua, args, 1);
         Object next = Arguments.optional(args, 2);
-        if (args.length < 2 || next != null && !(next instanceof LuaTable)) {
+        if (args.length < 2 || (next != null && !(next instanceof LuaTable))) {
             throw lua.badArgument(2, "nil or table expected");
         }
         LuaTable before = table.metatable();
@@ -298,7 +298,7 @@ public final class StandardFunctions {
                 return new Object[] {null, e.value()};
             }
             LuaString part = Conversions.string(chunk);
-            if (chunk == null || part != null && part.length() == 0) {
+            if (chunk == null || (part != null && part.length() == 0)) {
                 return compiled(lua, LuaString.of(text.toByteArray()), name);
             } else if (part == null) {
                 return new Object[] {null, LuaString.latin("reader function must return a string")};

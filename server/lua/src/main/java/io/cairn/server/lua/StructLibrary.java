@@ -122,7 +122,7 @@ public final class StructLibrary {
         long position = 0;
         while (next()) {
             position += padding(position);
-            if (option == 's' || option == 'c' && size == 0) {
+            if (option == 's' || (option == 'c' && size == 0)) {
                 throw lua.badArgument(1, "option '" + (option == 's' ? "s" : "c0") + "' has no fixed size");
             } else if (!Character.isLetterOrDigit(option)) {
                 control();
@@ -182,7 +182,7 @@ public final class StructLibrary {
     private void write(ByteArrayOutputStream out, long value, int bytes) {
         for (int i = 0; i < bytes; i++) {
             int byteIndex = isBigEndian ? bytes - 1 - i : i;
-            out.write(byteIndex < 8 ? (int) (value >>> 8 * byteIndex) : 0);
+            out.write(byteIndex < 8 ? (int) (value >>> (8 * byteIndex)) : 0);
         }
     }
 
@@ -253,7 +253,7 @@ public final class StructLibrary {
     private long read(LuaString data, int from, int bytes) {
         long value = 0;
         for (int i = 0; i < Math.min(bytes, 8); i++) {
-            value |= (long) data.at(isBigEndian ? from + bytes - 1 - i : from + i) << 8 * i;
+            value |= (long) data.at(isBigEndian ? from + bytes - 1 - i : from + i) << (8 * i);
         }
         return value;
     }
@@ -261,9 +261,9 @@ public final class StructLibrary {
     private double integer(LuaString data, int from, int bytes) {
         long value = read(data, from, bytes);
         if ("bhli".indexOf(option) < 0) {
-            return value >= 0 ? value : (double) (value >>> 1 | value & 1) * 2;
+            return value >= 0 ? value : (double) (value >>> 1 | (value & 1)) * 2;
         }
-        long sign = 1L << bytes * 8 - 1; // the shift count is modulo 64, as on the CPU
-        return (value & -1L << bytes * 8 - 1) == 0 ? value : value | -sign;
+        long sign = 1L << (bytes * 8 - 1); // the shift count is modulo 64, as on the CPU
+        return (value & -1L << (bytes * 8 - 1)) == 0 ? value : value | -sign;
     }
 }

@@ -85,7 +85,7 @@ final class KeyMigration {
         }
 
         private boolean hasChanged() {
-            return modified || writes != null && writes.any();
+            return modified || (writes != null && writes.any());
         }
     }
 
@@ -190,7 +190,7 @@ final class KeyMigration {
                 lockOnceWritesResume(items);
             }
             List<Item> modified = taken.stream()
-                    .filter(item -> item.isUnfinished || item.hasChanged() && !request.copy())
+                    .filter(item -> item.isUnfinished || (item.hasChanged() && !request.copy()))
                     .toList();
             taken.removeAll(modified);
             if (error != null || modified.isEmpty()) {

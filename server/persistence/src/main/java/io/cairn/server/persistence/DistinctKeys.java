@@ -27,7 +27,7 @@ final class DistinctKeys {
     /** Adds a key. Returns false if it may have been added before, or if the table is full. */
     boolean add(int db, byte[] key) {
         long hash = hasher.hashBytesToLong(key) ^ db * FACTOR;
-        if (hash == 0 || used >= slots.length / 4 * 3 && !grow()) {
+        if (hash == 0 || (used >= slots.length / 4 * 3 && !grow())) {
             return false;
         }
         return insert(hash);

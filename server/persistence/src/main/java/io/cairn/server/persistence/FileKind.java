@@ -76,7 +76,7 @@ record FileKind(Form form, int start, Charset charset) {
         if (LISTED.matcher(line).matches()) {
             return new FileKind(Form.MANIFEST, kind.start, kind.charset);
         }
-        if (line.isEmpty() || COMMAND.matcher(line).matches() && line.indexOf('\0') < 0) {
+        if (line.isEmpty() || (COMMAND.matcher(line).matches() && line.indexOf('\0') < 0)) {
             return kind;
         }
         throw unknown(file, raw);

@@ -310,7 +310,7 @@ public final class FileLoad implements InitialData {
 
     private void rememberScript(CommittableBatch batch, byte[][] args) {
         boolean isCall = args.length > 2 && isWord(args, args.length, "eval");
-        if (isCall || isWord(args, 3, "script") && text(args[1]).equalsIgnoreCase("load")) {
+        if (isCall || (isWord(args, 3, "script") && text(args[1]).equalsIgnoreCase("load"))) {
             batch.begin();
             executor.execute(batch, 0, new byte[][] {SCRIPT, LOAD, isCall ? args[1] : args[2]});
             batch.commit();

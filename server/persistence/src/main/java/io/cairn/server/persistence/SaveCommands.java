@@ -122,7 +122,7 @@ public final class SaveCommands implements AutoCloseable {
         if (call.count() == 2 && call.is(1, "cancel")) {
             return cancel();
         }
-        if (call.count() > 2 || call.count() == 2 && !call.is(1, "schedule")) {
+        if (call.count() > 2 || (call.count() == 2 && !call.is(1, "schedule"))) {
             throw CommandException.syntax();
         }
         boolean starts = Session.of(call).transaction().once(call.args(), () -> saveIfIdle() ? 1 : 0) > 0;

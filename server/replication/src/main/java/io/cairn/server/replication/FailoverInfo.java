@@ -115,7 +115,7 @@ final class FailoverInfo {
         return feed.state() == ReplicaFeed.State.ONLINE
                 && !feed.hello().rdbOnly()
                 && (replica == null
-                        || replica.report().eligibility() == Eligibility.ELIGIBLE
-                                && setup.isReachable().test(replica.report().node()));
+                        || (replica.report().eligibility() == Eligibility.ELIGIBLE
+                                && setup.isReachable().test(replica.report().node())));
     }
 }

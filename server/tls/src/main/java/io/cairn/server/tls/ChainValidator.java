@@ -103,7 +103,7 @@ record ChainValidator(TrustStore trust, SecurityLevel securityLevel) {
                 && ca.getExtensionValue(Extension.basicConstraints.getId()) == null
                 && (ca.getVersion() == 1 || usage != null);
         int maxIntermediates = isLegacyRoot ? Integer.MAX_VALUE : ca.getBasicConstraints();
-        if (maxIntermediates < 0 || usage != null && !usage[KEY_CERT_SIGN]) {
+        if (maxIntermediates < 0 || (usage != null && !usage[KEY_CERT_SIGN])) {
             throw new RejectedCertificateException(ca, "it is not a CA certificate, but has signed another");
         }
         // RFC 5280 exempts self-issued intermediates, which a CA uses to change its key.

@@ -53,6 +53,6 @@ public record Request(
 
     /** Returns whether the request stores its value in a register that holds {@code current}. */
     public boolean stores(@Nullable String current) {
-        return kind == Kind.WRITE || kind == Kind.COMPARE_AND_SET && Objects.equals(current, expected);
+        return kind == Kind.WRITE || (kind == Kind.COMPARE_AND_SET && Objects.equals(current, expected));
     }
 }

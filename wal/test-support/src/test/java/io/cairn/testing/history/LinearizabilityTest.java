@@ -107,7 +107,7 @@ final class LinearizabilityTest {
         RegisterHistory history = new RegisterHistory();
         List<Runnable> replies = new ArrayList<>();
         for (int left = 1 + random.nextInt(7); left > 0 || !replies.isEmpty(); ) {
-            if (left == 0 || !replies.isEmpty() && random.nextBoolean()) {
+            if (left == 0 || (!replies.isEmpty() && random.nextBoolean())) {
                 replies.remove(random.nextInt(replies.size())).run();
                 continue;
             }

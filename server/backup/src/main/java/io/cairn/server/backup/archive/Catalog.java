@@ -256,15 +256,15 @@ public final class Catalog {
         boolean isLastOfHistory = timelines.subList(number(later), timelines.size()).stream()
                 .noneMatch(other -> other.history().equals(later.history()));
         if (later.history().isEmpty()
-                || isLastOfHistory
+                || (isLastOfHistory
                         && later.parts().isEmpty()
-                        && later.lastBase().format() == 1) {
+                        && later.lastBase().format() == 1)) {
             return null; // version 1 archived a base backup ahead of its WAL
         }
         return timelines.subList(0, number(later) - 1).stream()
                 .filter(earlier -> earlier.history().equals(later.history()) && earlier.to() < start)
                 .filter(earlier -> later.bases().isEmpty()
-                        || earlier.bases().isEmpty() && earlier.from() > firstOffset(earlier.history())
+                        || (earlier.bases().isEmpty() && earlier.from() > firstOffset(earlier.history()))
                         || earlier.bases().stream().anyMatch(later.bases().get(0)::follows))
                 .max(Comparator.comparingLong(Timeline::to))
                 .orElse(null);

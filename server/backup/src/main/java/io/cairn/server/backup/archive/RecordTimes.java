@@ -104,7 +104,7 @@ public final class RecordTimes {
     private static void write(ByteArrayOutputStream to, long number) {
         long rest = number;
         while ((rest & ~0x7FL) != 0) {
-            to.write((int) (rest & 0x7F | 0x80));
+            to.write((int) ((rest & 0x7F) | 0x80));
             rest >>>= 7;
         }
         to.write((int) rest);

@@ -30,7 +30,7 @@ final class Units implements AutoCloseable {
             }
             for (int i = 0; i < words.size(); i++) {
                 String arg = new String(args[i], StandardCharsets.UTF_8);
-                if (i == 0 || ignoresCase ? !arg.equalsIgnoreCase(words.get(i)) : !arg.equals(words.get(i))) {
+                if ((i == 0 || ignoresCase) ? !arg.equalsIgnoreCase(words.get(i)) : !arg.equals(words.get(i))) {
                     return false;
                 }
             }
@@ -65,7 +65,7 @@ final class Units implements AutoCloseable {
         for (byte[][] args = commands.next(); args != null; args = commands.next()) {
             String name = name(args);
             unit.add(args);
-            isInMulti = name.equals("multi") || isInMulti && !name.equals("exec");
+            isInMulti = name.equals("multi") || (isInMulti && !name.equals("exec"));
             if (name.equals("select") && args.length == 2) {
                 db = Integer.parseInt(new String(args[1], StandardCharsets.ISO_8859_1));
             }

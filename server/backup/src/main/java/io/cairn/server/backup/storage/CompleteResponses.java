@@ -92,7 +92,7 @@ final class CompleteResponses implements SdkHttpClient {
             return isXmlDocument(body);
         }
         boolean isDelimited = isChunked || !length.isEmpty();
-        return isDelimited || request.method() != SdkHttpMethod.GET || !response.isSuccessful() && body.length > 0;
+        return isDelimited || request.method() != SdkHttpMethod.GET || (!response.isSuccessful() && body.length > 0);
     }
 
     private static boolean isRequestedRange(SdkHttpRequest request, SdkHttpResponse response, byte[] body) {

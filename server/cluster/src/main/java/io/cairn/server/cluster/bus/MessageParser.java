@@ -75,7 +75,7 @@ final class MessageParser {
         int subtype = in.get();
         requireBytes(in, bytes);
         String[] lines = Layout.text(in, bytes).split("\n", -1);
-        if (subtype != 0 && subtype != 1 || lines.length != 2) {
+        if ((subtype != 0 && subtype != 1) || lines.length != 2) {
             throw new BadMessageException("shard state of subtype " + subtype + " with " + lines.length + " lines");
         }
         try {
@@ -111,7 +111,7 @@ final class MessageParser {
         boolean isUp = in.get() == 0;
         int marks = 0;
         for (int i = 0; i < Layout.MARKS_BYTES; i++) {
-            marks |= (in.get() & 0xff) << i * Byte.SIZE;
+            marks |= (in.get() & 0xff) << (i * Byte.SIZE);
         }
         EnumSet<Header.Mark> marked = EnumSet.noneOf(Header.Mark.class);
         for (Header.Mark mark : Header.Mark.values()) {

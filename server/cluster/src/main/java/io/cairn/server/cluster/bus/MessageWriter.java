@@ -86,7 +86,7 @@ public final class MessageWriter {
             marks |= mark.bit();
         }
         for (int i = 0; i < Layout.MARKS_BYTES; i++) {
-            out.put((byte) (marks >> i * Byte.SIZE));
+            out.put((byte) (marks >> (i * Byte.SIZE)));
         }
     }
 

@@ -442,8 +442,8 @@ public final class ClusterCommands {
 
     /** Returns whether the text is an IP literal without a zone, which can be announced to other nodes. */
     private static boolean isAddress(String text) {
-        return NetUtil.isValidIpV4Address(text) && !text.matches("(.*\\.)?0\\d.*") // A leading zero could mean octal.
-                || NetUtil.isValidIpV6Address(text) && text.matches("[0-9A-Fa-f:.]*");
+        return (NetUtil.isValidIpV4Address(text) && !text.matches("(.*\\.)?0\\d.*")) // A leading zero could mean octal.
+                || (NetUtil.isValidIpV6Address(text) && text.matches("[0-9A-Fa-f:.]*"));
     }
 
     private ClusterNode known(Call call) {

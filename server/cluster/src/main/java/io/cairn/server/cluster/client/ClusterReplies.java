@@ -55,7 +55,7 @@ final class ClusterReplies {
     }
 
     private static boolean isSame(@Nullable ClusterNode one, @Nullable ClusterNode other) {
-        return one == null || other == null
+        return (one == null || other == null)
                 ? one == null && other == null
                 : one.id().equals(other.id());
     }

@@ -161,7 +161,7 @@ final class SlotMigration {
         }
         boolean isStatus = call.is(2, "status");
         boolean isAll = call.is(3, "all");
-        if (!isStatus && !call.is(2, "cancel") || !isAll && !call.is(3, "id")) {
+        if ((!isStatus && !call.is(2, "cancel")) || (!isAll && !call.is(3, "id"))) {
             throw new CommandException("ERR unknown argument");
         }
         if (call.count() != (isAll ? 4 : 5)) {

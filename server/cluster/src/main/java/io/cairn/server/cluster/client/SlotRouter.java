@@ -179,14 +179,14 @@ public final class SlotRouter implements ClusterRouting {
         }
         ClusterNode owner = now.owner(keys.slot);
         boolean isHere = now.isMyself(owner)
-                || (session.slots().isReadOnly() || ofChannels) && isReplicaOf(now, owner) && !writes.getAsBoolean();
+                || ((session.slots().isReadOnly() || ofChannels) && isReplicaOf(now, owner) && !writes.getAsBoolean());
         int slot = keys.slot;
         // The other node of a handover may already accept writes, which a probe of this shard would not reveal.
         if (isHere
                 && keys.check == ExistenceCheck.EXACT
                 && now.isHeld(slot)
                 && (writes.getAsBoolean()
-                        || !ofChannels && keys.committed().probes().isActive())) {
+                        || (!ofChannels && keys.committed().probes().isActive()))) {
             throw new WouldBlockException((Need.Until) () -> !control.topology().isHeld(slot));
         }
         return isHere ? null : endpoints.redirection("MOVED", keys.slot, owner, session);
@@ -290,7 +290,7 @@ public final class SlotRouter implements ClusterRouting {
         }
         boolean isHere = now.isMyself(owner)
                 || now.importing().containsKey(slot)
-                || session.slots().isReadOnly() && isReplicaOf(now, owner);
+                || (session.slots().isReadOnly() && isReplicaOf(now, owner));
         return isHere ? null : endpoints.redirection("MOVED", slot, owner, session);
     }
 

@@ -355,7 +355,7 @@ final class Export implements Runnable {
     private void awaitReplicas(TargetLink link) throws IOException {
         CommittedOffset committed = node.engine().context().committed();
         long untilMillis = now() + node.configuration().number(ClusterDirectives.MANUAL_FAILOVER_TIMEOUT);
-        while (committed.isActive() && committed.offset() < keptFrom
+        while ((committed.isActive() && committed.offset() < keptFrom)
                 || !node.control().areOpenSlotsReplicated()) {
             if (now() > untilMillis) {
                 throw new MoveFailedException("Timed out waiting for the source's replicas");

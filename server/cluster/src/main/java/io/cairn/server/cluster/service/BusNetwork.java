@@ -293,7 +293,7 @@ final class BusNetwork implements Executor, AutoCloseable {
          */
         boolean isBlockingOthers(long nowMillis) {
             return share.isStuck(nowMillis, false, reader.isWithinMessage())
-                    || isUnauthenticated && nowMillis - heardMillis > SILENCE_MILLIS;
+                    || (isUnauthenticated && nowMillis - heardMillis > SILENCE_MILLIS);
         }
 
         @Override

@@ -211,10 +211,10 @@ final class SimulatedMove {
             return;
         }
         ClusterNode known = source.topology().node(targetId);
-        boolean isGone = known == null || known.is(NodeFlag.FAILED) && isLeftAsOthersSay();
+        boolean isGone = known == null || (known.is(NodeFlag.FAILED) && isLeftAsOthersSay());
         boolean isAnswered = isThere(target) && world.reach(source, target);
         boolean isRefused = isAnswered
-                && (isDecided || !isSent && source.life() != sourceLife || target.life() != targetLife)
+                && (isDecided || (!isSent && source.life() != sourceLife) || target.life() != targetLife)
                 && !isTakenFor(target); // it may also have passed them on
         if (isGone || isRefused) {
             SimulatedWorld.run(source, operator -> operator.cancelHandover(slots));

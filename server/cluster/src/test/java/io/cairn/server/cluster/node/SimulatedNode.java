@@ -301,7 +301,7 @@ final class SimulatedNode implements NodePorts {
                 || isReplica
                 || isPaused
                 || disk != Disk.GOOD
-                || isSynchronous() && !replication.isAvailable()
+                || (isSynchronous() && !replication.isAvailable())
                 || !topology.isPlain(slot)) {
             return false;
         }

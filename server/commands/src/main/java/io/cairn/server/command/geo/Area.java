@@ -99,9 +99,9 @@ record Area(Point center, Shape shape) {
 
     /** Whether the area extends from its center cell towards a neighbor. */
     private static boolean isTouched(GeoCell cell, Bounds bounds, int east, int north) {
-        return !(north < 0 && cell.south() < bounds.south
-                || north > 0 && cell.north() > bounds.north
-                || east < 0 && cell.west() < bounds.west
-                || east > 0 && cell.east() > bounds.east);
+        return !((north < 0 && cell.south() < bounds.south)
+                || (north > 0 && cell.north() > bounds.north)
+                || (east < 0 && cell.west() < bounds.west)
+                || (east > 0 && cell.east() > bounds.east));
     }
 }

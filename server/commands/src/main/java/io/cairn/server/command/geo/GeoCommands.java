@@ -98,7 +98,7 @@ public final class GeoCommands {
                 break;
             }
         }
-        if ((call.count() - first) % 3 != 0 || nx && xx) {
+        if ((call.count() - first) % 3 != 0 || (nx && xx)) {
             throw CommandException.syntax();
         }
         List<byte[]> zadd = new ArrayList<>(Arrays.asList(call.args()).subList(0, first));

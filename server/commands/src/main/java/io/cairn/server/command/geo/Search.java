@@ -151,7 +151,7 @@ final class Search {
     /** Parses a GEORADIUS option. Returns the number of arguments consumed, or 0 if the option is unknown. */
     private int storeOption(int at, int left) {
         boolean distances = call.is(at, "storedist");
-        if (!form.mayStore() || left == 0 || !distances && !call.is(at, "store")) {
+        if (!form.mayStore() || left == 0 || (!distances && !call.is(at, "store"))) {
             return 0;
         }
         store = call.arg(at + 1);
@@ -225,7 +225,7 @@ final class Search {
             }
         }
         int wanted = count == 0 ? found.size() : (int) Math.min(count, found.size());
-        if (order != Order.NONE || count > 0 && !any) {
+        if (order != Order.NONE || (count > 0 && !any)) {
             Found.sort(found, wanted, order == Order.DESCENDING);
         }
         return found.subList(0, wanted);

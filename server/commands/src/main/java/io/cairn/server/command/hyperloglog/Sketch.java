@@ -36,7 +36,7 @@ final class Sketch {
     private static final int ESTIMATE_AT = 8;
     private static final int DENSE_BYTES = HEADER_BYTES + REGISTERS * 6 / 8;
     private static final int REGISTER_BITS = 14;
-    private static final long RANK_END = 1L << 64 - REGISTER_BITS;
+    private static final long RANK_END = 1L << (64 - REGISTER_BITS);
 
     private byte[] bytes;
 
@@ -63,7 +63,7 @@ final class Sketch {
                 && value[1] == 'Y'
                 && value[2] == 'L'
                 && value[3] == 'L'
-                && (value[ENCODING_AT] == SPARSE || value[ENCODING_AT] == DENSE && value.length == DENSE_BYTES);
+                && (value[ENCODING_AT] == SPARSE || (value[ENCODING_AT] == DENSE && value.length == DENSE_BYTES));
         if (!valid) {
             throw new CommandException("WRONGTYPE Key is not a valid HyperLogLog string value.");
         }
@@ -132,7 +132,7 @@ final class Sketch {
         int bit = register * 6;
         int at = HEADER_BYTES + bit / 8;
         int shift = bit & 7;
-        int word = word(at) & ~(0x3F << shift) | value << shift;
+        int word = (word(at) & ~(0x3F << shift)) | value << shift;
         bytes[at] = (byte) word;
         if (shift > 2) {
             bytes[at + 1] = (byte) (word >>> 8);
@@ -147,7 +147,7 @@ final class Sketch {
 
     private int word(int at) {
         int next = at + 1 < bytes.length ? bytes[at + 1] & 0xFF : 0;
-        return bytes[at] & 0xFF | next << 8;
+        return (bytes[at] & 0xFF) | next << 8;
     }
 
     /** Converts the sketch to the dense encoding if it is sparse. */

@@ -81,13 +81,13 @@ final class SparseRegisters {
             into[at] = (byte) (length - 1);
             return at + 1;
         }
-        into[at] = (byte) (0x40 | length - 1 >>> 8);
+        into[at] = (byte) (0x40 | (length - 1) >>> 8);
         into[at + 1] = (byte) (length - 1);
         return at + 2;
     }
 
     private static int putValues(byte[] into, int at, int value, int length) {
-        into[at] = (byte) (0x80 | value - 1 << 2 | length - 1);
+        into[at] = (byte) (0x80 | (value - 1) << 2 | length - 1);
         return at + 1;
     }
 

@@ -51,10 +51,10 @@ final class Deadlines {
 
         boolean allow(long beforeMillis, long dueMillis) {
             boolean never = beforeMillis == MetaRow.NO_EXPIRY;
-            return !(nx && !never
-                    || xx && never
-                    || gt && (never || dueMillis <= beforeMillis)
-                    || lt && !never && dueMillis >= beforeMillis);
+            return !((nx && !never)
+                    || (xx && never)
+                    || (gt && (never || dueMillis <= beforeMillis))
+                    || (lt && !never && dueMillis >= beforeMillis));
         }
     }
 

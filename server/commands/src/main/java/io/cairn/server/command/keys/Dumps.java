@@ -268,7 +268,7 @@ final class Dumps {
     /** The meta row of the value in a payload, built in the batch. */
     private static byte[] value(Call call, byte[] payload) {
         int version = (payload[payload.length - FOOTER_BYTES + 1] & 0xFF) << 8
-                | payload[payload.length - FOOTER_BYTES] & 0xFF;
+                | (payload[payload.length - FOOTER_BYTES] & 0xFF);
         String magic = version == VALKEY_VERSION
                 ? "VALKEY0" + version
                 : String.format(Locale.ROOT, "REDIS%04d", Math.max(version, 5));

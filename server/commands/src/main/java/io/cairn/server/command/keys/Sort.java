@@ -270,7 +270,7 @@ final class Sort implements SortPattern.Values {
             end++;
         }
         int start = 0;
-        while (start < end && (value[start] == ' ' || value[start] >= '\t' && value[start] <= '\r')) {
+        while (start < end && (value[start] == ' ' || (value[start] >= '\t' && value[start] <= '\r'))) {
             start++;
         }
         double number = end == 0 ? 0 : Doubles.parseOrNan(Arrays.copyOfRange(value, start, end));
@@ -331,7 +331,7 @@ final class Sort implements SortPattern.Values {
         call.notify(Event.LIST, "sortstore", key);
         // Redis 7.0 refuses patterns in cluster mode, also from its primary.
         boolean hasPatternInCluster = batch.hasSlots() && (by != null || !gets.isEmpty());
-        if (sorts && alpha && by != null && type != ValueType.LIST || hasPatternInCluster || hasEmptyNumber) {
+        if ((sorts && alpha && by != null && type != ValueType.LIST) || hasPatternInCluster || hasEmptyNumber) {
             propagate(key, exists, items);
         }
         call.changed(items.size());

@@ -59,7 +59,7 @@ final class SortPattern {
     /** Whether every key of the pattern is in the given slot. The hash tag must be complete before the star. */
     boolean staysIn(int slot) {
         byte[] prefix = varies() ? Arrays.copyOf(pattern, star) : pattern;
-        return isElement() || (!varies() || KeySlot.isTagged(prefix)) && KeySlot.of(prefix) == slot;
+        return isElement() || ((!varies() || KeySlot.isTagged(prefix)) && KeySlot.of(prefix) == slot);
     }
 
     private boolean isElement() {

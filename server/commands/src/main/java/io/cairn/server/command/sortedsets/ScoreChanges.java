@@ -63,7 +63,7 @@ final class ScoreChanges {
             if (nx && xx) {
                 throw new CommandException("ERR XX and NX options at the same time are not compatible");
             }
-            if (gt && nx || lt && nx || gt && lt) {
+            if ((gt && nx) || (lt && nx) || (gt && lt)) {
                 throw new CommandException("ERR GT, LT, and/or NX options at the same time are not compatible");
             }
             if (incr && rest > 2) {

@@ -130,7 +130,7 @@ final class ScoreLookups {
         }
         long count = Draws.count(call, 2);
         boolean withScores = call.count() == 4 && call.is(3, "withscores");
-        if (call.count() > 4 || call.count() == 4 && !withScores) {
+        if (call.count() > 4 || (call.count() == 4 && !withScores)) {
             throw CommandException.syntax();
         }
         if (withScores && (count < -Long.MAX_VALUE / 2 || count > Long.MAX_VALUE / 2)) {

@@ -101,7 +101,7 @@ final class InfoCommands {
 
     private static long fullCount(Call call) {
         int options = call.count() - 3;
-        if (options != 1 && options != 3 || !call.is(3, "full") || options == 3 && !call.is(4, "count")) {
+        if ((options != 1 && options != 3) || !call.is(3, "full") || (options == 3 && !call.is(4, "count"))) {
             throw StreamCalls.subcommand(call, "XINFO");
         }
         long count = options == 3 ? call.integer(5) : FULL_COUNT;

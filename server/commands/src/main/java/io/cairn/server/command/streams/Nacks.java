@@ -98,7 +98,7 @@ final class Nacks {
         long nacked = 0;
         for (StreamId id : options.ids()) {
             PendingEntry before = group.pending(id);
-            if (before != null || options.force() && stream.contains(id)) {
+            if (before != null || (options.force() && stream.contains(id))) {
                 long deliveries = mode.deliveries(before == null ? 0 : before.deliveries());
                 group.nack(before, id, options.deliveries() < 0 ? deliveries : options.deliveries());
                 nacked++;

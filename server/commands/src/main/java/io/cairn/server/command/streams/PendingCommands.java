@@ -142,7 +142,7 @@ final class PendingCommands {
             byte @Nullable [] name) {
         StreamConsumer consumer = name == null ? null : group.consumer(name);
         Parts found = call.parts(0);
-        if (count == 0 || name != null && consumer == null) {
+        if (count == 0 || (name != null && consumer == null)) {
             return Reply.array(found.list());
         }
         long now = call.batch().nowMillis();

@@ -85,7 +85,7 @@ final class Trim {
             } else if (references == null && References.of(call, at) != null) {
                 references = References.of(call, at);
                 referencesAt = at;
-            } else if (adding && (call.is(at, "idmp") && more >= 2 || call.is(at, "idmpauto") && more >= 1)) {
+            } else if (adding && ((call.is(at, "idmp") && more >= 2) || (call.is(at, "idmpauto") && more >= 1))) {
                 if (production != null) {
                     throw new CommandException("ERR syntax error, IDMP/IDMPAUTO specified multiple times");
                 }

@@ -114,7 +114,7 @@ final class BitFields {
 
     private static Action action(Call call, int index) {
         Action action = call.is(index, "get") ? Action.GET : call.is(index, "set") ? Action.SET : Action.INCRBY;
-        if (action == Action.INCRBY && !call.is(index, "incrby") || index + action.argCount > call.count()) {
+        if ((action == Action.INCRBY && !call.is(index, "incrby")) || index + action.argCount > call.count()) {
             throw CommandException.syntax();
         }
         return action;

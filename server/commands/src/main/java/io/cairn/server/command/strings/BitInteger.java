@@ -28,7 +28,7 @@ record BitInteger(boolean signed, int bits) {
     /** Parses a type name. */
     static BitInteger parse(byte[] name) {
         boolean signed = name.length > 0 && name[0] == 'i';
-        if (signed || name.length > 0 && name[0] == 'u') {
+        if (signed || (name.length > 0 && name[0] == 'u')) {
             long bits = Numbers.parseLongOr(Arrays.copyOfRange(name, 1, name.length), 0);
             if (bits >= 1 && bits <= (signed ? 64 : 63)) {
                 return new BitInteger(signed, (int) bits);
@@ -43,27 +43,27 @@ record BitInteger(boolean signed, int bits) {
     /** The integer that begins at bit {@code shift} of the window. */
     long read(byte[] window, int shift) {
         long high = ByteBuffer.wrap(window).getLong();
-        return cut(high << shift | (window[8] & 0xFF) >>> 8 - shift);
+        return cut(high << shift | (window[8] & 0xFF) >>> (8 - shift));
     }
 
     /** Writes an integer at bit {@code shift} of the window. */
     void write(byte[] window, int shift, long value) {
-        long mask = -1L << 64 - bits;
-        long aligned = value << 64 - bits;
+        long mask = -1L << (64 - bits);
+        long aligned = value << (64 - bits);
         ByteBuffer high = ByteBuffer.wrap(window);
-        high.putLong(0, high.getLong(0) & ~(mask >>> shift) | aligned >>> shift);
+        high.putLong(0, (high.getLong(0) & ~(mask >>> shift)) | aligned >>> shift);
         int rest = 8 - shift; // bits that do not fit in eight bytes go to the top of the ninth
-        window[8] = (byte) (window[8] & ~(mask << rest) | aligned << rest);
+        window[8] = (byte) ((window[8] & ~(mask << rest)) | aligned << rest);
     }
 
     /** Number of bytes of the window that the integer touches. */
     int bytes(int shift) {
-        return shift + bits + 7 >> 3;
+        return (shift + bits + 7) >> 3;
     }
 
     /** The integer in the upper bits of a long. */
     private long cut(long aligned) {
-        return signed ? aligned >> 64 - bits : aligned >>> 64 - bits;
+        return signed ? aligned >> (64 - bits) : aligned >>> (64 - bits);
     }
 
     // ---- arithmetic
@@ -75,18 +75,18 @@ record BitInteger(boolean signed, int bits) {
             return OptionalLong.of(value + increment);
         }
         return switch (overflow) {
-            case WRAP -> OptionalLong.of(cut(value + increment << 64 - bits));
+            case WRAP -> OptionalLong.of(cut((value + increment) << (64 - bits)));
             case SAT -> OptionalLong.of(side > 0 ? max() : min());
             case FAIL -> OptionalLong.empty();
         };
     }
 
     private long max() {
-        return signed ? Long.MAX_VALUE >> 64 - bits : -1L >>> 64 - bits;
+        return signed ? Long.MAX_VALUE >> (64 - bits) : -1L >>> (64 - bits);
     }
 
     private long min() {
-        return signed ? Long.MIN_VALUE >> 64 - bits : 0;
+        return signed ? Long.MIN_VALUE >> (64 - bits) : 0;
     }
 
     /** Returns 1 if the sum is above the range of the type, -1 if it is below, and otherwise 0. */

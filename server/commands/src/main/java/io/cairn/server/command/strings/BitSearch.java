@@ -28,7 +28,7 @@ record BitSearch(long first, long last) {
         long end = call.count() > 3 ? call.integer(3) : -1; // Valkey allows a start without an end
         boolean inBits = call.count() == 5 && isInBits(call, 4);
         byte[] row = call.read(1, ValueType.STRING);
-        if (row == null || start < 0 && end < 0 && start > end) {
+        if (row == null || (start < 0 && end < 0 && start > end)) {
             return Reply.ZERO;
         }
         BitSearch range = of(Strings.length(row), start, end, inBits);
@@ -104,7 +104,7 @@ record BitSearch(long first, long last) {
     }
 
     private int tailMask() {
-        return 0xFF << 7 - (int) (last & 7);
+        return 0xFF << (7 - (int) (last & 7));
     }
 
     private static long ones(byte[] bytes, int from, int to) {

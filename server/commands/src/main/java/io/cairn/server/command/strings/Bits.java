@@ -61,8 +61,8 @@ final class Bits {
     /** Returns the offset, or throws if it is negative or exceeds the maximum string size. */
     static long requireOffset(Call call, long offset) {
         if (offset < 0
-                || offset >> 3 >= call.batch().limits().stringMaxBytes()
-                        && !call.batch().mode().isStreaming()) {
+                || (offset >> 3 >= call.batch().limits().stringMaxBytes()
+                        && !call.batch().mode().isStreaming())) {
             throw new CommandException("ERR bit offset is not an integer or out of range");
         }
         return offset;

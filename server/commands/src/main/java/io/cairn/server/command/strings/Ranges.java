@@ -43,7 +43,7 @@ final class Ranges {
         long start = call.integer(2);
         long end = call.integer(3);
         byte[] row = call.read(1, ValueType.STRING);
-        if (row == null || start < 0 && end < 0 && start > end) {
+        if (row == null || (start < 0 && end < 0 && start > end)) {
             return EMPTY;
         }
         long length = Strings.length(row);

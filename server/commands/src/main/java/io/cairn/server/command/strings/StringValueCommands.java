@@ -54,7 +54,7 @@ final class StringValueCommands {
         // replica has.
         boolean isMissing = before == null && !call.batch().mode().isStreaming();
         boolean isRefused = comparison != null && !comparison.isMet(call, before, call.arg(options.compared()));
-        if (isRefused || options.nx() && before != null || options.xx() && isMissing) {
+        if (isRefused || (options.nx() && before != null) || (options.xx() && isMissing)) {
             return options.get() ? reply : Reply.NULL;
         }
         if (options.keepTtl() && before != null) {
@@ -219,7 +219,7 @@ final class StringValueCommands {
             existing += row == null ? 0 : 1;
             dueOfKey[at / 2 - 1] = options.keepTtl() && row != null ? MetaRow.expireAtMillis(row) : dueMillis;
         }
-        if (options.nx() && existing > 0 || options.xx() && existing < keys) {
+        if ((options.nx() && existing > 0) || (options.xx() && existing < keys)) {
             return Reply.ZERO;
         }
         for (int at = 2; at < end; at += 2) {

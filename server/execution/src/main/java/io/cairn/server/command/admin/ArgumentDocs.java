@@ -61,7 +61,7 @@ final class ArgumentDocs {
         List<Reply> arguments = new ArrayList<>();
         while (peek() != close) {
             arguments.add(argument());
-            while (peek() == ' ' || close == ')' && peek() == '|') {
+            while (peek() == ' ' || (close == ')' && peek() == '|')) {
                 at++;
             }
         }
@@ -142,7 +142,7 @@ final class ArgumentDocs {
     private String name() {
         int from = at;
         while (at < text.length()
-                && (" |()[]{}=#@!".indexOf(text.charAt(at)) < 0 || at == from && peek() == '=')
+                && (" |()[]{}=#@!".indexOf(text.charAt(at)) < 0 || (at == from && peek() == '='))
                 && !text.startsWith("...", at)) {
             at++;
         }

@@ -157,7 +157,7 @@ public final class CommandCommands {
     private Reply keys(Call call, boolean withFlags) {
         byte[][] args = Arrays.copyOfRange(call.args(), 2, call.count());
         CommandTable.Entry entry = table.get().find(args);
-        if (entry == null || entry.isContainer() && args.length > 1) {
+        if (entry == null || (entry.isContainer() && args.length > 1)) {
             throw new CommandException("ERR Invalid command specified");
         }
         Command command = entry.command();

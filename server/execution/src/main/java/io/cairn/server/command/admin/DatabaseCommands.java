@@ -49,7 +49,7 @@ public final class DatabaseCommands {
     }
 
     private static void requireMode(Call call) {
-        boolean known = call.count() == 1 || call.count() == 2 && (call.is(1, "async") || call.is(1, "sync"));
+        boolean known = call.count() == 1 || (call.count() == 2 && (call.is(1, "async") || call.is(1, "sync")));
         if (!known) {
             throw CommandException.syntax();
         }

@@ -92,7 +92,7 @@ public final class DebugCommands {
         if (name.equals("quicklist-packed-threshold") && more == 1) {
             return Reply.OK; // lists here have no such threshold
         }
-        if (name.equals("reload") || name.equals("loadaof") && more == 0) {
+        if (name.equals("reload") || (name.equals("loadaof") && more == 0)) {
             return reload(call);
         }
         if (name.equals("protocol") && more == 1) {

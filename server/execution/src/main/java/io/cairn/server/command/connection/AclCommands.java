@@ -231,7 +231,7 @@ public final class AclCommands {
         }
         byte[][] args = Arrays.copyOfRange(call.args(), 3, call.count());
         CommandTable.Entry entry = table.get().find(args);
-        if (entry == null || entry.isContainer() && args.length > 1) {
+        if (entry == null || (entry.isContainer() && args.length > 1)) {
             throw new CommandException("ERR Command '" + call.text(3) + "' not found");
         }
         if (!entry.command().accepts(args.length)) {

@@ -78,7 +78,7 @@ final class RangeDigest extends KeyDigests {
     static boolean isBound(byte[] position) {
         return position.length == 0
                 || Arrays.equals(position, END)
-                || position.length >= Integer.BYTES && ByteBuffer.wrap(position).getInt() > 0;
+                || (position.length >= Integer.BYTES && ByteBuffer.wrap(position).getInt() > 0);
     }
 
     /**
@@ -164,7 +164,7 @@ final class RangeDigest extends KeyDigests {
 
     private boolean isFull() {
         return switch (mode) {
-            case NEXT -> keys >= RANGE_KEYS || keys > 0 && bytes >= RANGE_BYTES;
+            case NEXT -> keys >= RANGE_KEYS || (keys > 0 && bytes >= RANGE_BYTES);
             case RANGE -> false;
             case KEYS -> keys >= PAGE_KEYS || nameBytes >= PAGE_NAME_BYTES;
         };
