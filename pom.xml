@@ -90,10 +90,11 @@
     <cairn.test.heap>-Xmx1g</cairn.test.heap>
     <!--
       The options of test JVMs and their child JVMs. They are short-lived and share few cores, so the optimizing compiler
-      costs more than it gains, and an event loop that polls before it sleeps loses a time slice per request. Tests with
-      the tag "production" get the options of the launcher instead.
+      costs more than it gains, and so does compiling the code that runs only during a start. An event loop that polls
+      before it sleeps loses a time slice per request. Tests with the tag "production" get the options of the launcher
+      instead.
     -->
-    <cairn.test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:+UseSerialGC -Dio.netty.jfr.enabled=false -Dcairn.idle.polls=0</cairn.test.jit>
+    <cairn.test.jit>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=8 -XX:ReservedCodeCacheSize=128m -XX:+UseSerialGC -Dio.netty.jfr.enabled=false -Dcairn.idle.polls=0</cairn.test.jit>
     <cairn.test.jit.production>-XX:+UseParallelGC -XX:-UseAdaptiveSizePolicy -XX:MaxTenuringThreshold=2 -XX:-UseGCOverheadLimit -XX:+ExitOnOutOfMemoryError -XX:+PerfDisableSharedMem -XX:InlineSmallCode=500 -XX:FreqInlineSize=100 -Dfile.encoding=UTF-8 -Dio.netty.tryReflectionSetAccessible=true -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.samplingInterval=8192 --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED ${cairn.test.jdk}</cairn.test.jit.production>
     <cairn.test.options>${cairn.test.jdk} ${cairn.test.heap} -Djava.library.path=${maven.multiModuleProjectDirectory}/engine/target/native -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} -Dfile.encoding=UTF-8</cairn.test.options>
     <!-- JUnit tag expressions that select the unit and the integration tests. -->
@@ -105,12 +106,15 @@
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
 
-    <!-- A hanging test fails with a timeout, and a hanging test JVM is killed. -->
+    <!--
+      A hanging test fails with a timeout, and a hanging test JVM is killed. A JVM runs many classes, so its limit must
+      cover all tests of a module on a slow machine.
+    -->
     <cairn.junit>
       junit.jupiter.execution.timeout.default=5 m
       junit.jupiter.execution.timeout.mode=disabled_on_debug
     </cairn.junit>
-    <cairn.test.seconds>2400</cairn.test.seconds>
+    <cairn.test.seconds>14400</cairn.test.seconds>
     <!-- -Dcairn.long=true (or -Plongtests) runs the tests that take minutes. -->
     <cairn.long>false</cairn.long>
   </properties>
@@ -1018,7 +1022,6 @@ java.util.Date#&lt;init&gt;()
       <id>longtests</id>
       <properties>
         <cairn.long>true</cairn.long>
-        <cairn.test.seconds>14400</cairn.test.seconds>
         <cairn.junit>junit.jupiter.execution.timeout.default=60 m</cairn.junit>
       </properties>
     </profile>

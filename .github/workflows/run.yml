@@ -18,7 +18,7 @@ jobs:
     container:
       image: debian:12
       options: --init --privileged # PartitionIT creates network namespaces.
-    timeout-minutes: 120
+    timeout-minutes: 240
     steps:
       # Without git the checkout has no commit, from which the packages take their version.
       - name: Install git
@@ -45,4 +45,4 @@ jobs:
           name: test-reports
           path: |
             **/target/*-reports/
-            target/lint.log
+            target/*.log

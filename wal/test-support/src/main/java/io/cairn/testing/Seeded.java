@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("seeded")
 @ExtendWith(SeededRuns.class)
 public @interface Seeded {
-    /** Number of runs. */
+    /** Number of runs in the full {@link Tier}. The others have a fifth of them, rounded up. */
     int runs() default 20;
 
     /** Number of runs with {@code -Dcairn.long=true}. */

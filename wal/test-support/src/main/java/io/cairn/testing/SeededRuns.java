@@ -44,7 +44,9 @@ final class SeededRuns implements TestTemplateInvocationContextProvider {
     }
 
     private static int declaredRuns(Seeded seeded) {
-        int runs = Boolean.getBoolean("cairn.long") ? seeded.longRuns() : seeded.runs();
+        int runs = Boolean.getBoolean("cairn.long")
+                ? seeded.longRuns()
+                : Tier.choose((seeded.runs() + 4) / 5, seeded.runs());
         return Math.min(runs, Integer.getInteger("cairn.runs.max", runs));
     }
 

@@ -1,12 +1,14 @@
 package io.cairn.checks.launch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +24,9 @@ final class ContinuousIntegrationIT {
         Files.copy(Path.of(System.getProperty("cairn.root"), ".ci/run"), root.resolve(".ci/run"));
         Files.writeString(root.resolve(".ci/expected-skips"), "# A reason.\nSomeIT#expected\n");
         stub("bin/cairn-test", """
-                [ "$1" = --full ] || exit 2
+                [ "$1" = --ci ] || exit 2
+                echo 'cairn: slowest:     7 s  io.cairn.SomeIT'
+                echo 'cairn: time:     9 s  build'
                 echo 'cairn: skipped: SomeIT#expected: on request'
                 echo 'cairn: 10 passed, 0 failed, 1 skipped'
                 """);
@@ -33,6 +37,21 @@ final class ContinuousIntegrationIT {
     @Test
     void expectedSkipIsNamedAndCounted() throws IOException {
         assertResult(0, "cairn: skipped: SomeIT#expected: on request\ncairn: 16 passed, 0 failed, 1 skipped\n");
+    }
+
+    @Test
+    void repeatsTheTimesOfAllStepsAtTheEnd() throws IOException {
+        String output = assertResult(0, "cairn: 16 passed, 0 failed, 1 skipped\n");
+        assertLinesMatch(
+                List.of(
+                        ">> the steps >>",
+                        "cairn: 5 passed, 0 failed, 0 skipped",
+                        "cairn: slowest:     7 s  io.cairn.SomeIT",
+                        "cairn: time:     9 s  build",
+                        "cairn: time: +\\d+ s  package tests and tour",
+                        "cairn: time: +\\d+ s  .ci/run in all",
+                        ">> the counts >>"),
+                output.lines().toList());
     }
 
     @Test
@@ -59,12 +78,13 @@ final class ContinuousIntegrationIT {
         assertTrue(script.toFile().setExecutable(true));
     }
 
-    private void assertResult(int status, String lastLines) throws IOException {
+    private String assertResult(int status, String lastLines) throws IOException {
         Process process = new ProcessBuilder("bash", root.resolve(".ci/run").toString())
                 .redirectErrorStream(true)
                 .start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertTrue(output.endsWith(lastLines), output);
         assertEquals(status, process.onExit().join().exitValue(), output);
+        return output;
     }
 }

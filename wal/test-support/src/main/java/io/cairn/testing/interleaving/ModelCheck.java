@@ -1,5 +1,6 @@
 package io.cairn.testing.interleaving;
 
+import io.cairn.testing.Tier;
 import java.util.concurrent.TimeUnit;
 import org.jetbrains.kotlinx.lincheck.execution.ExecutionResult;
 import org.jetbrains.kotlinx.lincheck.execution.ExecutionResultKt;
@@ -20,7 +21,7 @@ import org.jetbrains.lincheck.datastructures.verifier.Verifier;
  *
  * <p><i>Immutable.</i>
  *
- * @param scenarios the number of scenarios; long test runs have ten times as many
+ * @param scenarios the number of scenarios; CI has a fifth of them but at least two, and long test runs ten times as many
  * @param interleavings the maximum number of interleavings of each scenario; long test runs have five times as many
  */
 public record ModelCheck(int threads, int operationsPerThread, int scenarios, int interleavings) {
@@ -45,7 +46,10 @@ public record ModelCheck(int threads, int operationsPerThread, int scenarios, in
                 .actorsPerThread(operationsPerThread)
                 .actorsBefore(1)
                 .actorsAfter(1)
-                .iterations(IS_LONG ? 10 * scenarios : scenarios)
+                .iterations(
+                        IS_LONG
+                                ? 10 * scenarios
+                                : Math.min(scenarios, Tier.choose(Math.max(2, scenarios / 5), scenarios)))
                 .invocationsPerIteration(IS_LONG ? 5 * interleavings : interleavings)
                 .analyzeStdLib$lincheck(true) // otherwise each method of a concurrent collection counts as atomic
                 .invocationTimeout$lincheck(TIMEOUT_MILLIS);

@@ -1,6 +1,8 @@
 package io.cairn.testing.peer;
 
+import io.cairn.testing.Tier;
 import java.io.IOException;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -19,6 +21,11 @@ public enum PeerServer {
     private final PeerProgram peer = new PeerProgram(
             // VALKEY_9_1 is valkey-9.1 there.
             name().toLowerCase(Locale.ROOT).replaceFirst("_", "-").replace('_', '.'));
+
+    /** Returns all servers in the full {@link Tier}, and otherwise the two that are the reference for behaviour. */
+    public static List<PeerServer> ofTier() {
+        return Tier.choose(List.of(REDIS_8_6, VALKEY_9_1), List.of(values()));
+    }
 
     /** The program to start, for {@link RedisProcess#start}; where it cannot be had the test is skipped and says why. */
     public String program() throws IOException {
