@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.Tier;
 import io.cairn.wal.simulation.SimulatedDirectory;
 import java.io.IOException;
 import java.util.Arrays;
@@ -212,7 +213,8 @@ class RecoveryTest {
     void everyFlippedBitIsRefusedOrFoundOrHarmless() throws IOException {
         for (String boot : List.of("boot", "next boot")) {
             for (String file : directory.list()) {
-                for (long bit = 0; bit < directory.content(file).length * 8L; bit++) {
+                // A step of seven still reaches every byte.
+                for (long bit = 0; bit < directory.content(file).length * 8L; bit += Tier.choose(7, 1)) {
                     SimulatedDirectory flipped = directory.copy(bit);
                     flipped.flipBit(file, bit);
                     assertNotSilentlyAltered(flipped, boot, file + " bit " + bit);

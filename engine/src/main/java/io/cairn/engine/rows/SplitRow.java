@@ -73,7 +73,9 @@ public final class SplitRow {
     /** The length of the payload of a head or a complete row. */
     public static int payloadBytes(byte[] row) {
         int at = headerBytes(row);
-        return isHead(row) ? (row[at] & 0xFF) << 16 | (row[at + 1] & 0xFF) << 8 | (row[at + 2] & 0xFF) : row.length - at;
+        return isHead(row)
+                ? (row[at] & 0xFF) << 16 | (row[at + 1] & 0xFF) << 8 | (row[at + 2] & 0xFF)
+                : row.length - at;
     }
 
     /** The head of a {@linkplain #isLong long} row. */

@@ -25,18 +25,19 @@ import io.cairn.engine.types.zset.ScoredCursor;
 import io.cairn.engine.types.zset.SortedSetEdit;
 import io.cairn.engine.types.zset.SortedSets;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 
-/** Collections of a million elements, loaded and then changed at random, against arrays and a tree of counts. */
+/** Collections of up to a million elements, loaded and then changed at random, against arrays and a tree of counts. */
 class LargeCollectionsTest {
     private static final byte[] KEY = bytes("large");
-    private static final int ELEMENTS = 1_000_000;
+    private static final int ELEMENTS = Tier.choose(100_000, 1_000_000);
     private static final int NUMBERS = ELEMENTS + ELEMENTS / 8;
-    private static final int OPERATIONS = 12_000;
+    private static final int OPERATIONS = Tier.choose(3000, 12_000);
 
     RowStore openStore() {
         return new MemoryRowStore();

@@ -12,11 +12,9 @@ import io.cairn.engine.types.zset.ScoreIndexTest;
 import io.cairn.engine.types.zset.SortedSetsModelTest;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the model tests of the data types on the disk store. By default they use the in-memory store. */
-@Tag("slow")
 class TypesOnDiskTest {
     @TempDir
     Path directory;

@@ -152,9 +152,7 @@ final class SnapshotSender {
     RdbHeader header(long wallMillis, long heapBytes) {
         AppliedState state = checkpoint.state();
         return new RdbHeader(
-                wallMillis / 1000,
-                heapBytes,
-                new RdbOrigin(state.identity().id(), state.offset(), state.streamDb()));
+                wallMillis / 1000, heapBytes, new RdbOrigin(state.identity().id(), state.offset(), state.streamDb()));
     }
 
     private void drain(RdbHeader header, RdbOutput destination) throws IOException {

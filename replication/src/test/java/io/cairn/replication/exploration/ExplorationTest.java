@@ -14,7 +14,6 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +25,6 @@ import org.slf4j.LoggerFactory;
  * Explores each small {@link Scenario}, or the bounds in {@code -Dcairn.explore=writes=2,epochs=3,...}, and shows that
  * the exploration finds a lost write when any {@link SafetyRule} is removed.
  */
-@Tag("slow")
 class ExplorationTest {
     private static final Logger LOG = (Logger) LoggerFactory.getLogger(ExplorationTest.class);
     private static final Logger QUORUM_LOG = (Logger) LoggerFactory.getLogger(Leader.class.getPackageName());

@@ -59,7 +59,6 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -336,7 +335,6 @@ class ChunkDownloadTest {
     }
 
     @Test
-    @Tag("slow")
     void resumesAfterKillsBeforeAndAfterSegmentsAreLoaded() throws Exception {
         begin(0);
         for (int chunk = 0; chunk < CHUNKS.size(); chunk++) {

@@ -10,14 +10,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that a replica resumes with a partial resync if its primary has all of its bytes, however their replication
  * IDs have changed.
  */
-@Tag("slow")
 class ResumptionTest {
     private static final int PRIMARY = 9000;
     private static final int REPLICA = 9001;

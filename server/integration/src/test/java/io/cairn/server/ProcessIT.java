@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -128,6 +129,7 @@ final class ProcessIT {
 
     /** The other server checks that all of a payload has arrived. */
     @Test
+    @Tag("full")
     void sendsValuesLargerThanItsHeapToARealServer() throws Exception {
         int port = FreePort.find();
         Files.createDirectories(directory.resolve("data"));

@@ -89,7 +89,9 @@ final class Listpack implements Elements {
     }
 
     private long stringLength(int index, int first) {
-        return first == 0xF0 ? LittleEndian.unsigned(blob, index + 1, 4) : (first & 0x0F) << 8 | (blob[index + 1] & 0xFF);
+        return first == 0xF0
+                ? LittleEndian.unsigned(blob, index + 1, 4)
+                : (first & 0x0F) << 8 | (blob[index + 1] & 0xFF);
     }
 
     /**

@@ -286,7 +286,8 @@ public final class RdbReader {
     }
 
     private void skipValue(int type, String typeName, byte[] key) throws IOException {
-        boolean isSkippable = type == RdbCodes.TYPE_MODULE || (type == RdbCodes.TYPE_ARRAY && version != RdbCodes.VALKEY);
+        boolean isSkippable =
+                type == RdbCodes.TYPE_MODULE || (type == RdbCodes.TYPE_ARRAY && version != RdbCodes.VALKEY);
         if (!isSkippable || !options.skipUnsupported()) {
             throw new UnsupportedRdbTypeException(type, typeName, isSkippable, db, KeyText.of(key), source.position());
         }

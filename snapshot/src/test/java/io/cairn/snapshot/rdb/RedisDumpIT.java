@@ -276,7 +276,8 @@ class RedisDumpIT {
             collection(sink, ValueType.ZSET, Latin1.bytes("zset" + suffix), elements);
         }
         for (int width : new int[] {15, 31, 63}) {
-            List<byte[]> numbers = List.of(Latin1.bytes("1"), Latin1.bytes("-5"), Latin1.bytes("" + (1L << (width - 1))));
+            List<byte[]> numbers =
+                    List.of(Latin1.bytes("1"), Latin1.bytes("-5"), Latin1.bytes("" + (1L << (width - 1))));
             collection(sink, ValueType.SET, Latin1.bytes("intset" + width), numbers);
         }
         sink.string(3, Latin1.bytes("12345"), 4_102_444_800_123L, Latin1.bytes("key that is a number"));

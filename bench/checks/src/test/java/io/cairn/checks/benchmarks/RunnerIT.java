@@ -11,6 +11,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -36,6 +37,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void comparesCollectionWorkloads() throws Exception {
         String printed = run("compare --modes disk,redis --rounds 1 --warmup 0 --requests 5000 --clients 5 --settle 0"
                 + " --pipeline 16 --elements 200,1000 --workloads incr,mset,lpush,rpop,lrange_100,sadd,spop,hset,hgetall,zadd,"
@@ -46,6 +48,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void measuresRestartAfterKill() throws Exception {
         String printed = run(
                 "restart --servers cairn,redis --keys 2000 --rounds 1 --write-millis 200 --baseline " + Scratch.root());
@@ -54,12 +57,14 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void countsTheRequestsOfTheFirstSeconds() throws Exception {
         String printed = run("first-seconds --keys 2000 --seconds 2 --workloads set,hset");
         assertTrue(printed.contains("HSET"), printed);
     }
 
     @Test
+    @Tag("full")
     void measuresFullResyncForAllServerPairs() throws Exception {
         String printed = run("fullsync --keys 2000 --rounds 1 --writers 3");
         assertTrue(printed.contains("redis -> cairn"), printed);
@@ -67,6 +72,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void comparesAFullResyncWithACopyOfTheFiles() throws Exception {
         String printed = run("fullsync --pairs cairn-cairn --keys 2000 --json --rounds 1 --rate 100 --copy");
         assertTrue(printed.contains("p99 of writers"), printed);
@@ -74,6 +80,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void reconnectsReplicasWithoutFullResync() throws Exception {
         String printed = run("partial --megabytes 3 --rounds 1 --stopped 1 --keys 0 --reads 0");
         assertEquals(4, count(printed, "1 of 1"), printed);
@@ -81,6 +88,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void measuresApplyRatesAndStaleReads() throws Exception {
         String printed =
                 run("partial --pairs cairn-cairn --megabytes 0 --rounds 1 --keys 2000 --workloads ZADD --reads 50");
@@ -89,6 +97,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void queriesLargeSortedSetAndDeletesLargeSet() throws Exception {
         String printed = run("large --members 3000 --deleted 4000 --entries 2000 --requests 20 --rounds 1");
         for (String table : List.of("ZRANK P=1 3,000\n", "DEL 4,000\n", "XREVRANGE P=1 2,000\n")) {
@@ -97,6 +106,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void readsAndWritesDataLargerThanMemory() throws Exception {
         String printed =
                 run("large-data --memory 0 --keys 2000 --size 100 --seconds 1 --clients 3 --mixes read,a,b,c,d,e,f"
@@ -105,6 +115,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void comparesLargeDataWithAnotherCheckout() throws Exception {
         String printed = run("large-data --memory 0 --keys 2000 --seconds 1 --clients 3 --mixes exists,expire --scan"
                 + " --distributions uniform --without-references --baseline " + System.getProperty("cairn.root"));
@@ -121,6 +132,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void measuresOverwritesAfterALoadWithSet() {
         String printed = print("scale --servers cairn --memory 0 --parts overwrites --overwritten-keys 2000"
                 + " --write-seconds 1 --clients 3 --seconds 1");
@@ -128,6 +140,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void replicatesColdWritesOnASlowDisk() {
         String printed = print("slow-disk --servers cairn --memory 0 --parts replica --disk slow --hashes 500"
                 + " --clients 3 --seconds 1 --warmup 0 --write-seconds 1");
@@ -135,6 +148,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void measuresEviction() throws Exception {
         String printed = print("eviction --memory 0 --parts keys --keys 50000");
         assertTrue(printed.contains("of the 2,500 that were read"), printed);

@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import javax.net.SocketFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -120,6 +121,7 @@ class ChartIT {
     }
 
     @Test
+    @Tag("full")
     void changingTheNumberOfShardsLosesNoWrite() throws Exception {
         try (Release release = new Release(api, "shards", directory);
                 Application writer = installWithoutTls(release, "shards=2")) {
@@ -144,6 +146,7 @@ class ChartIT {
 
     /** A second shard has no backup. */
     @Test
+    @Tag("full")
     void restoresANewReleaseButNoReplacedVolume() throws Exception {
         int shards = Boolean.getBoolean("cairn.long") ? 2 : 1;
         String[] settings = shards == 1 ? new String[0] : new String[] {"shards=2", "restore.archives[1]=none"};

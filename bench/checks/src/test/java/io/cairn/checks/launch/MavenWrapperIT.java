@@ -64,7 +64,7 @@ final class MavenWrapperIT {
 
     @Test
     void refusesAFileWithAnotherChecksum() throws IOException {
-        distribution += "modified";
+        distribution = "another file";
         String output = run(System.getProperty("java.home"), 1);
         assertTrue(output.contains("Failed to validate Maven distribution SHA-256"), output);
     }
@@ -76,8 +76,8 @@ final class MavenWrapperIT {
     }
 
     private String run(String javaHome, int status) throws IOException {
-        Shell.Job job =
-                shell.start("env -i PATH=\"$PWD/path\" HOME=\"$PWD\" JAVA_HOME='%s' MVNW_REPOURL=%s /bin/sh mvnw --version"
+        Shell.Job job = shell.start(
+                "env -i PATH=\"$PWD/path\" HOME=\"$PWD\" JAVA_HOME='%s' MVNW_REPOURL=%s /bin/sh mvnw --version"
                         .formatted(javaHome, repository.url()));
         assertEquals(status, job.awaitExit(), job.output());
         return job.output();

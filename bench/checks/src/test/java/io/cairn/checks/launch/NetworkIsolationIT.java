@@ -12,12 +12,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Inspects the settings that keep tests on this machine. It opens no connection and resolves no name. */
-@Tag("smoke")
 final class NetworkIsolationIT {
     private static final Path BIN = Path.of(System.getProperty("cairn.root"), "bin");
     private static final Map<String, String> NETWORK_SETTINGS = Map.of(

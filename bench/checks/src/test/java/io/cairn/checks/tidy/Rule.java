@@ -53,11 +53,12 @@ enum Rule {
 
     NO_SYSTEM_ERROR_TEXTS("the C library translates these texts; ask SystemError", (source, rule) -> {
         // A text may be printed, but neither compared nor kept in a constant.
-        Pattern compared = Pattern.compile("(\\.(contains|endsWith|startsWith|equals|indexOf|lastIndexOf|matches|compile)"
-                + "\\(|\\bcase |\\bString \\w+ = )\"[^\"]*(No space left|Input/output error|No such file|Invalid argument"
-                + "|Disk quota|Permission denied|Operation not permitted|Read-only file system|Too many open files"
-                + "|File too large|Is a directory|Not a directory|Address already in use|Cannot assign requested"
-                + "|Cannot allocate memory|Connection re(set|fused)|Connection timed out|Broken pipe)");
+        Pattern compared =
+                Pattern.compile("(\\.(contains|endsWith|startsWith|equals|indexOf|lastIndexOf|matches|compile)"
+                        + "\\(|\\bcase |\\bString \\w+ = )\"[^\"]*(No space left|Input/output error|No such file|Invalid argument"
+                        + "|Disk quota|Permission denied|Operation not permitted|Read-only file system|Too many open files"
+                        + "|File too large|Is a directory|Not a directory|Address already in use|Cannot assign requested"
+                        + "|Cannot allocate memory|Connection re(set|fused)|Connection timed out|Broken pipe)");
         return source.isMain() ? rule.linesWith(source, compared) : List.of();
     }),
 

@@ -90,7 +90,8 @@ final class ModifiedKeys {
             MetaOverlay.Entry entry = entries[at];
             int outcome = changes[at] & ~AMENDED;
             if (entry != null
-                    && (outcome == outcome(entry.row) || (entry.row == null && outcome == ValueType.STREAM.ordinal()))) {
+                    && (outcome == outcome(entry.row)
+                            || (entry.row == null && outcome == ValueType.STREAM.ordinal()))) {
                 positions.putIfAbsent(entry, at);
             }
         }

@@ -85,7 +85,9 @@ final class MemoryTable {
 
     /** Whether a row is in the hash index in addition to the key order, because commands look it up by key. */
     boolean isIndexed(byte[] key) {
-        return family == Family.META || family == Family.ROWS || (family == Family.SCORES && ScoreKeys.isIndexNode(key));
+        return family == Family.META
+                || family == Family.ROWS
+                || (family == Family.SCORES && ScoreKeys.isIndexNode(key));
     }
 
     private @Nullable HashIndex newIndex() {

@@ -11,6 +11,7 @@ import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
 import org.jetbrains.lincheck.datastructures.ThreadIdGen;
 import org.jetbrains.lincheck.datastructures.Validate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -26,6 +27,7 @@ class KeyspaceLockInterleavingTest {
     }
 
     @Test
+    @Tag("full")
     void stripeGoesToOneBatch() {
         new ModelCheck(2, 2, 10, 20).assertLinearizable(OneStripe.class);
     }

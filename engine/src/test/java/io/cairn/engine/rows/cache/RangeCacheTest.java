@@ -113,7 +113,7 @@ class RangeCacheTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("full")
     void keepsWithinItsMemoryAndTheRestStaysReadable() {
         cache = new RangeCache(64 << 10);
         for (int i = 0; i < 20_000; i++) {

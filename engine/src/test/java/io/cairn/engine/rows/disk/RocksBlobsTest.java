@@ -24,11 +24,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the disk store when nearly every value in ROWS is large enough to be stored in a blob file. */
-@Tag("slow")
 class RocksBlobsTest extends RowStoreContract {
     private static final int LONG = 9 << 20;
 

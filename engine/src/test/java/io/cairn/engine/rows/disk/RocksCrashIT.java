@@ -8,6 +8,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowModel;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import java.io.DataInputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class RocksCrashIT {
     private static final byte[] LAST = {(byte) 0xFF, 'l'};
-    private static final int LIVES = 8;
+    private static final int LIVES = Tier.choose(4, 8);
     private static final int WINDOW_BYTES = 128 << 10;
 
     @TempDir
@@ -86,6 +87,8 @@ class RocksCrashIT {
     private long live(long seed, String boot, Random random) throws IOException, InterruptedException {
         Process child = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:+UseSerialGC",
                         "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"),
                         "-Djava.library.path=" + System.getProperty("java.library.path"),
                         "-cp",

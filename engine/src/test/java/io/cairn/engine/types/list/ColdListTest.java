@@ -14,6 +14,7 @@ import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.types.Workbench;
+import io.cairn.testing.Tier;
 import io.cairn.wal.time.Clock;
 import io.cairn.wal.time.Stopwatch;
 import java.nio.file.Path;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
 class ColdListTest {
     private static final byte[] KEY = bytes("list");
-    private static final int ITEMS = 100_000;
+    private static final int ITEMS = Tier.choose(30_000, 100_000);
     private static final int PAGE = 100;
 
     /** A miss is one page or pop; the first two make the store read ahead. */

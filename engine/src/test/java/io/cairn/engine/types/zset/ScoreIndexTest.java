@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -142,6 +143,7 @@ public class ScoreIndexTest {
 
     /** So many that nodes go whose own nodes have gone in the same command. */
     @Test
+    @Tag("full")
     void removesMostMembersOfALargeSetInOneCommand() throws IOException {
         try (Workbench bench = new Workbench(openStore(), Limits.DEFAULT)) {
             SortedSetEdit edit = edit(bench);

@@ -482,8 +482,8 @@ final class Archiver {
     private void sendNew(Wal wal, Progress from, boolean isFlush) throws IOException {
         Progress known = from;
         long timeout = settings.get().timeoutMillis();
-        boolean isTime =
-                isFlush || (timeout > 0 && clock.monotonicNanos() - sentNanos >= TimeUnit.MILLISECONDS.toNanos(timeout));
+        boolean isTime = isFlush
+                || (timeout > 0 && clock.monotonicNanos() - sentNanos >= TimeUnit.MILLISECONDS.toNanos(timeout));
         if (isTime && wal.end() > known.position()) {
             wal.sync();
         }

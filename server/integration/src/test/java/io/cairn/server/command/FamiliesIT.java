@@ -5,12 +5,13 @@ import io.cairn.server.differential.Families;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 
 /** Tests all families of data commands over sockets, alone and in transactions, on both engines. */
 final class FamiliesIT {
-    private static final int ROUNDS = 4;
+    private static final int ROUNDS = Tier.choose(1, 4);
     private static final int COMMANDS = 2000;
     private static final int TRANSACTIONS = 300;
 

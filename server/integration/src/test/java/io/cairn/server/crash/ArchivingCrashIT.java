@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.backup.tool.ToolRun;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
@@ -17,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
  * with nothing missing.
  */
 final class ArchivingCrashIT {
-    private static final int LIVES = 5;
-    private static final int MAX_KEYS = 10_000;
+    private static final int LIVES = Tier.choose(2, 5);
+    private static final int MAX_KEYS = Tier.choose(3000, 10_000);
     private static final int AT_ONCE = 50;
     private static final String VALUE = "0123456789".repeat(20);
 

@@ -13,6 +13,7 @@ import io.cairn.server.crash.ShopData.Comparison;
 import io.cairn.server.tool.Console;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
@@ -51,6 +52,11 @@ import org.rocksdb.SstFileReader;
 final class BitFlipIT {
     /** A data block has 4 KiB, and the shortest row of the data takes about 20 bytes in it. */
     private static final int MAX_KEYS_PER_BLOCK = 210;
+
+    /** CI flips a bit in one file of each format. */
+    private static final List<Kind> KINDS = Tier.choose(
+            List.of(Kind.META_BLOCK, Kind.BLOB, Kind.MANIFEST, Kind.WAL_RECORDS, Kind.CURRENT, Kind.IMAGE),
+            List.of(Kind.values()));
 
     /** The kinds of files. An SST file is chosen by its column family, and any other by its path. */
     private enum Kind {
@@ -182,7 +188,7 @@ final class BitFlipIT {
     @Seeded(runs = 2, longRuns = 20)
     void oneBitCostsAtMostItsRange(long seed) throws IOException {
         Random random = new Random(seed);
-        for (Kind kind : Kind.values()) {
+        for (Kind kind : KINDS) {
             Flip flip = new Flip(kind, random);
             try {
                 flip.underRunningServer(directory.resolve("running"));

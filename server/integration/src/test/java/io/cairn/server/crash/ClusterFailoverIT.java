@@ -86,7 +86,7 @@ class ClusterFailoverIT {
     @Seeded(runs = 1, longRuns = 10)
     void whileSlotsMove(long seed) throws Exception {
         Random random = new Random(seed);
-        run(List.of(CAIRN, CAIRN, CAIRN, CAIRN, CAIRN), Tier.choose(1, ROUNDS), round -> {
+        run(List.of(CAIRN, CAIRN, CAIRN, CAIRN, CAIRN), ROUNDS, round -> {
             Node from = ownerOfFirstSlot();
             Node to = primary(nodes.indexOf(from) % PRIMARIES == 0 ? 1 : 0);
             Node killed = round % 2 == 0 ? to : from;

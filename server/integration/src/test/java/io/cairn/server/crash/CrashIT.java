@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,11 +21,10 @@ import org.slf4j.LoggerFactory;
  * Repeatedly kills a server under load on the same directory, at named steps and at random times. Every acknowledged
  * write must survive, transactions must be atomic, and the store must match a replay of its WAL.
  */
-@Tag("smoke")
 class CrashIT {
     private static final Logger LOG = LoggerFactory.getLogger(CrashIT.class);
     private static final int WRITERS = 3;
-    private static final int LIVES = 10;
+    private static final int LIVES = Tier.choose(4, 10);
     private static final List<Step> STEPS = List.of(
             Step.BEFORE_APPEND,
             Step.BEFORE_ROWS,
@@ -37,6 +37,7 @@ class CrashIT {
     Path path;
 
     @Seeded(runs = 3, longRuns = 40)
+    @Tag("smoke")
     void serverOnDiskKeepsWhatItAcknowledged(long seed) throws Exception {
         lives(seed, false, "everysec");
     }

@@ -10,12 +10,14 @@ import io.cairn.server.differential.RespClient;
 import io.cairn.server.differential.Scripted;
 import io.cairn.server.differential.Subject;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -23,9 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
  * replica, a real replica of Cairn, and Cairn after a kill and recovery.
  */
 final class EqualitiesIT {
-    private static final int ROUNDS = 3;
-    private static final int COMMANDS = 2000;
-    private static final int TRANSACTIONS = 100;
+    private static final int ROUNDS = Tier.choose(2, 3);
+    private static final int COMMANDS = Tier.choose(400, 2000);
+    private static final int TRANSACTIONS = Tier.choose(30, 100);
     private static final List<String> SMALL = List.of(
             "--hash-max-listpack-entries",
             "6",
@@ -45,6 +47,7 @@ final class EqualitiesIT {
     }
 
     @Seeded(runs = 1, longRuns = 10)
+    @Tag("full")
     void dataIsTheSameEverywhere(long seed) throws Exception {
         equal(seed, List.of());
     }

@@ -16,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -30,6 +31,7 @@ final class FollowedPeersIT {
     Path path;
 
     @Seeded(runs = 1, longRuns = 1)
+    @Tag("full")
     void redis70(long seed) throws Exception {
         follow(PeerServer.INSTALLED, "redis", seed);
     }
@@ -40,6 +42,7 @@ final class FollowedPeersIT {
     }
 
     @Seeded(runs = 1, longRuns = 1)
+    @Tag("full")
     void valkey91(long seed) throws Exception {
         follow(PeerServer.VALKEY_9_1, "valkey", seed);
     }

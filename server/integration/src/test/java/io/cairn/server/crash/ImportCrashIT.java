@@ -3,6 +3,7 @@ package io.cairn.server.crash;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.engine.keyspace.state.Step;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.RespClient;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -20,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * completely.
  */
 final class ImportCrashIT {
-    private static final int KEYS = 20_000;
+    private static final int KEYS = Tier.choose(2000, 20_000);
 
     @TempDir
     private Path path;

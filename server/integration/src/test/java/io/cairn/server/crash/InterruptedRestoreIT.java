@@ -15,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,7 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Checks that a killed restore resumes or restarts when it is run again, and that no server starts on its partial
  * output.
  */
-@Tag("smoke")
 final class InterruptedRestoreIT {
     private static final int COUNTS = 5_000;
 

@@ -10,6 +10,7 @@ import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbFields;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -17,12 +18,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that point-in-time restore recovers the data of any moment, whatever happens to the server. */
 final class PointInTimeRestoreIT {
-    private static final int MOMENTS = 5;
+    private static final int MOMENTS = Tier.choose(2, 5);
 
     /** Then each run writes for a minute or more. */
     private static final boolean IS_LONG = Boolean.getBoolean("cairn.long");
@@ -68,6 +70,7 @@ final class PointInTimeRestoreIT {
     }
 
     @Test
+    @Tag("smoke")
     void rowsOnDisk() throws Exception {
         beforeFlushAll("rocksdb");
     }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills a replica while it receives a snapshot, installs a snapshot, applies the stream, or has unapplied records in
  * its WAL. Each time it must restart with either its previous data or everything that it received, and then catch up.
  */
-@Tag("smoke")
 class ReplicaCrashIT {
     private static final int OLD_KEYS = 50;
     private static final List<Step> STEPS = List.of(
@@ -61,7 +61,7 @@ class ReplicaCrashIT {
                 other.succeed("SET", "xmark", "new"); // the writer's connection may have selected another database
             }
             boolean synced = false;
-            for (int life = 0; life < 6; life++) {
+            for (int life = 0; life < Tier.choose(4, 6); life++) {
                 Step step = STEPS.get(life < 3 ? random.nextInt(STEPS.size()) : 4 + random.nextInt(STEPS.size() - 4));
                 try (ServerChild replica = follow(data, primary, step, 1 + random.nextInt(3))) {
                     if (replica.listened()) {
@@ -98,6 +98,7 @@ class ReplicaCrashIT {
     }
 
     @Seeded(runs = 2, longRuns = 20)
+    @Tag("smoke")
     void replicaThatHasLoggedMoreThanItAppliedLosesNothing(long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         Path data = path.resolve("replica");

@@ -4,6 +4,7 @@ import static io.cairn.testing.nodes.Program.CAIRN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Client;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
@@ -109,7 +110,8 @@ class SentinelIT {
                 replica.follow(nodes.get(0));
             }
             nodes.awaitInSync(2);
-            if (!IS_MEASURED) {
+            // This also shortens the time in which the old primary accepts writes, so a full run does without it.
+            if (!IS_MEASURED && !Tier.isFull()) {
                 sentinels.shortenPeriods(1_000);
             }
             sentinels.monitor(

@@ -81,6 +81,7 @@ class ShardFaultsIT {
             new Event(Fault.NEARLY_FULL, true),
             new Event(Fault.REBOOT, true),
             new Event(Fault.SYNCS_HUNG, false),
+            new Event(Fault.FULL, false),
             new Event(Fault.FORGOTTEN, false));
 
     @RegisterExtension

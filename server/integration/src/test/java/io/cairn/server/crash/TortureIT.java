@@ -80,6 +80,7 @@ class TortureIT {
     }
 
     @Seeded(runs = 1, longRuns = 500)
+    @Tag("full")
     void rowsInMemory(long seed) throws Exception {
         torture(seed, "memory");
     }

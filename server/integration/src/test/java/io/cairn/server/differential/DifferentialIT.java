@@ -6,18 +6,21 @@ import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("production")
 final class DifferentialIT {
-    private static final int ROUNDS = 5;
+    private static final int ROUNDS = Tier.choose(2, 5);
     private static final int COMMANDS = 4000;
 
     @TempDir
@@ -46,6 +49,21 @@ final class DifferentialIT {
     @Seeded(runs = 1, longRuns = 20)
     void answersAsARealServerDoesToListCommands(long seed) throws IOException {
         compare(seed, List.of(new ListGenerator()));
+    }
+
+    /** This needs no download. The list commands of Redis 7.0, which Debian 12 has, differ only for the lowest long. */
+    @Seeded(runs = 1, longRuns = 20)
+    @Tag("smoke")
+    void answersAsTheInstalledServerDoesToListCommands(long seed) throws IOException {
+        CommandGenerator lists = new ListGenerator();
+        byte[] lowest = Latin1.bytes(Long.toString(Long.MIN_VALUE));
+        CommandGenerator unchanged = random -> Stream.generate(() -> lists.next(random))
+                .filter(command -> Stream.of(command).noneMatch(argument -> Arrays.equals(argument, lowest)))
+                .findFirst()
+                .orElseThrow();
+        try (Peer peer = Peer.startInstalled()) {
+            compare(seed, List.of(unchanged), peer);
+        }
     }
 
     @Seeded(runs = 1, longRuns = 20)
@@ -79,7 +97,7 @@ final class DifferentialIT {
         try (Node node = new Node(store, log, System::currentTimeMillis, new Random(seed));
                 Peer peer = Peer.start()) {
             Differential differential = new Differential(node, peer, seed);
-            for (int round = 0; round < 50; round++) {
+            for (int round = 0; round < Tier.choose(20, 50); round++) {
                 differential.run(15, List.of(DifferentialIT::longValue));
                 node.commit();
                 store.flush();
@@ -103,8 +121,13 @@ final class DifferentialIT {
     }
 
     private void compare(long seed, List<CommandGenerator> generators) throws IOException {
-        try (Peer peer = Peer.start();
-                Node node = node("primary", seed);
+        try (Peer peer = Peer.start()) {
+            compare(seed, generators, peer);
+        }
+    }
+
+    private void compare(long seed, List<CommandGenerator> generators, Peer peer) throws IOException {
+        try (Node node = node("primary", seed);
                 Node replica = node("replica", seed)) {
             Differential differential = new Differential(node, peer, seed);
             for (int round = 0; round < ROUNDS; round++) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that Cairn and a real server can RESTORE each other's DUMP payloads, for all types and encodings. */
 final class DumpIT {
-    private static final int COMMANDS = 4000;
+    private static final int COMMANDS = Tier.choose(1500, 4000);
 
     @TempDir
     Path directory;

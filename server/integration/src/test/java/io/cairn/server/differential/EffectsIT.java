@@ -6,6 +6,7 @@ import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.server.command.Doubles;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * </ul>
  */
 final class EffectsIT {
-    private static final int COMMANDS = 3000;
+    private static final int COMMANDS = Tier.choose(1200, 3000);
     /** Points in time that generators name lie behind it, times to live from now before it. */
     private static final long FAR_MILLIS = 3_900_000_000_000L;
     /** Deliveries of streams are told with their time. */
@@ -74,7 +75,9 @@ final class EffectsIT {
                 Object theirs = peer.call(args);
                 String what = "seed " + seed + ": " + Answers.text(args) + " -> " + ours + " / " + theirs;
                 List<String> appended = lines(parse(ByteBuffer.wrap(peer.appendedSince(theirStart))));
-                if (isSearchForPlaces(args) || isHistory(args) || (appended.isEmpty() && isRefusedBitfield(args, ours))) {
+                if (isSearchForPlaces(args)
+                        || isHistory(args)
+                        || (appended.isEmpty() && isRefusedBitfield(args, ours))) {
                     continue;
                 }
                 assertEquals(appended, lines(node.effects(ourStart)), what);

@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.event.KeyEvent;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.PeerServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * whereas Cairn does so before a write or in the background.
  */
 final class EventsIT {
-    private static final int COMMANDS = 4000;
+    private static final int COMMANDS = Tier.choose(1500, 4000);
     private static final String END = "$end";
 
     @TempDir

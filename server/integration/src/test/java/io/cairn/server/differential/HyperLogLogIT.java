@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that corrupt HyperLogLogs are rejected when a real server rejects them, and otherwise give the same results.
  */
 final class HyperLogLogIT {
-    private static final int VALUES = 1500;
+    private static final int VALUES = Tier.choose(400, 1500);
 
     @TempDir
     Path directory;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.server.RawClient;
@@ -99,7 +100,7 @@ final class Redis88IT {
     void repliesAsRedis88Does(long seed) {
         clear();
         Differential differential = differential(seed);
-        for (int round = 0; round < 4; round++) {
+        for (int round = 0; round < Tier.choose(2, 4); round++) {
             differential.speak(2 + round % 2);
             differential.run(1000, List.of(new Redis88Generator()));
             differential.speak(2);

@@ -5,6 +5,7 @@ import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.server.SlowReads;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 /** Compares a server and its replica with Redis while their reads miss and are delayed at random. */
 @Tag("production")
 final class SlowReadsIT {
-    private static final int ROUNDS = 8;
+    private static final int ROUNDS = Tier.choose(3, 8);
     private static final int COMMANDS = 120;
     private static final int TRANSACTIONS = 15;
     private static final int WRITERS = 3;

@@ -8,6 +8,7 @@ import io.cairn.server.command.LongDouble;
 import io.cairn.server.command.Reply;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -53,7 +54,7 @@ final class TextIT {
     void sumsAsARealServerDoes(long seed) throws IOException {
         Random random = new Random(seed);
         try (Peer peer = Peer.start()) {
-            for (int i = 0; i < 10_000; i++) {
+            for (int i = 0; i < Tier.choose(2000, 10_000); i++) {
                 byte[] value = number(random);
                 byte[] increment = number(random);
                 peer.call(Latin1.bytes("SET"), Latin1.bytes("k"), value);

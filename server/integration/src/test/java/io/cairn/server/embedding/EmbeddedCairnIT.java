@@ -21,13 +21,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the public API of the embedded server. */
-@Tag("smoke")
 class EmbeddedCairnIT {
     @TempDir
     Path directory;

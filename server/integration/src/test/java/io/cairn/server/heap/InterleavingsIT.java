@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -26,7 +27,7 @@ import java.util.regex.Pattern;
  */
 final class InterleavingsIT {
     private static final int CLIENTS = 6;
-    private static final int ROUNDS = 12;
+    private static final int ROUNDS = Tier.choose(6, 12);
     private static final long MAX_HELD_BYTES = 64 << 20;
     private static final Pattern HELD = Pattern.compile("clients_heap_held:(\\d+)");
 

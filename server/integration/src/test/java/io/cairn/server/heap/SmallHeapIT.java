@@ -30,6 +30,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -319,6 +320,7 @@ final class SmallHeapIT {
 
     /** Every SETBIT replaces a chunk of 8 KB, and every LREM many blocks of the list. */
     @Test
+    @Tag("full")
     void appliesTransactionsThatChangeTheSameRowsOftenAndStopsAtOneThatIsTooLarge() throws Exception {
         try (RunningServer server = RunningServer.start();
                 RespClient primary = new RespClient(server.port())) {
@@ -396,6 +398,7 @@ final class SmallHeapIT {
     }
 
     @Test
+    @Tag("full")
     void expiresAndCollectsKeysWhoseNamesExceedTheHeap() throws IOException {
         String name = "n".repeat(60_000);
         try (RespClient client = new RespClient(port)) {
@@ -429,6 +432,7 @@ final class SmallHeapIT {
 
     /** A cursor for each of them would take more than the heap. */
     @Test
+    @Tag("full")
     void intersectsThousandsOfCollectionsThatAreStoredInRows() throws Exception {
         String member = "m".repeat(15_000);
         try (RespClient client = new RespClient(port)) {

@@ -3,6 +3,7 @@ package io.cairn.server.history;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.history.Workload.Feature;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
@@ -26,12 +27,14 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("production")
 final class HistoryIT {
-    private static final long NANOS = TimeUnit.SECONDS.toNanos(Long.getLong("cairn.history.seconds", 13));
+    private static final long NANOS =
+            TimeUnit.SECONDS.toNanos(Long.getLong("cairn.history.seconds", Tier.choose(5, 13)));
     private static final int MIN_ROUNDS = 100;
     private static final int ROUNDS_PER_RESYNC = 50;
     private static final int[] DELAY_PERCENTS = {0, 10, 25, 40, 60};
 
     @Seeded(runs = 2, longRuns = 30)
+    @Tag("full")
     void onDiskWithTwoLoops(long seed) throws Exception {
         check(seed, "rocksdb", 2);
     }
@@ -47,6 +50,7 @@ final class HistoryIT {
     }
 
     @Seeded(runs = 2, longRuns = 30)
+    @Tag("full")
     void inMemoryWithSixteenLoops(long seed) throws Exception {
         check(seed, "memory", 16);
     }

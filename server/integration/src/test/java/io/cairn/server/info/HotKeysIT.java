@@ -12,6 +12,8 @@ import io.cairn.testing.server.ReplyComparison;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -86,16 +88,19 @@ final class HotKeysIT {
     void keyWithTheMostCpuTimeRanksFirst() throws IOException {
         try (RunningServer ours = RunningServer.inMemory();
                 RawClient client = ours.connect()) {
-            for (int i = 0; i < 10_000; i++) {
-                client.call("RPUSH", "long", "x" + i);
-            }
+            client.call(Stream.concat(
+                            Stream.of("RPUSH", "long"),
+                            IntStream.range(0, 10_000).mapToObj(i -> "x" + i))
+                    .toArray(String[]::new));
             assertEquals("+OK\r\n", client.call("HOTKEYS", "START", "METRICS", "1", "CPU", "COUNT", "2"));
-            for (int i = 0; i < 20_000; i++) { // more keys than are kept
-                client.send("SET key" + i + " 1\r\n");
-                client.reply();
-                if (i % 100 == 0) {
-                    client.call("LRANGE", "long", "0", "-1");
+            for (int first = 0; first < 20_000; first += 100) { // more keys than are kept
+                for (int i = first; i < first + 100; i++) {
+                    client.send("SET key" + i + " 1\r\n");
                 }
+                for (int i = 0; i < 100; i++) {
+                    client.reply();
+                }
+                client.call("LRANGE", "long", "0", "-1");
             }
             String keys = client.call("HOTKEYS", "GET");
             assertTrue(keys.contains("by-cpu-time-us\r\n*4\r\n$4\r\nlong\r\n"), keys);

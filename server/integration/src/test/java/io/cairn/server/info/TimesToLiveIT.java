@@ -23,6 +23,8 @@ final class TimesToLiveIT {
             long now = System.currentTimeMillis();
             for (int i = 0; i < 10_000; i++) { // more than are looked at in a round
                 client.send("SET key" + i + " 1 PXAT " + (now + (i % 2 == 0 ? 100 : 200) * HOUR_MILLIS) + "\r\n");
+            }
+            for (int i = 0; i < 10_000; i++) {
                 client.reply();
             }
             client.call("SET", "stays", "1");

@@ -30,7 +30,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The replies, errors and limits of the JSON commands. No peer has the module, so the expectations are written out. */
-@Tag("smoke")
 class JsonCommandsIT {
     private static RunningServer server;
     private RawClient client;
@@ -80,6 +79,7 @@ class JsonCommandsIT {
     }
 
     @Test
+    @Tag("smoke")
     void setsAndGets() throws IOException {
         check("""
                 JSON.SET k $.a 1 => -ERR new objects must be created at the root

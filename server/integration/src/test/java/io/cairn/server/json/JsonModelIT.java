@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the previous one's directory, with a replica that starts with a full resync and so has another layout.
  */
 class JsonModelIT {
-    private static final int STEPS = 250;
+    private static final int STEPS = Tier.choose(80, 250);
 
     @TempDir
     private Path path;

@@ -100,8 +100,8 @@ final class ServerLocaleIT {
     /** The JDK and RocksDB would take the name for two different directories. */
     @Test
     void refusesADirectoryWhoseNameIsNotInUtf8() throws Exception {
-        List<String> command =
-                new ArrayList<>(List.of("sh", "-c", "exec \"$@\" --dir \"$0/$(printf 'z\\363\\263w')\"", data.toString()));
+        List<String> command = new ArrayList<>(
+                List.of("sh", "-c", "exec \"$@\" --dir \"$0/$(printf 'z\\363\\263w')\"", data.toString()));
         command.addAll(JavaCommand.of(List.of(), Main.class.getName(), List.of("--port", "0", "--bind", "127.0.0.1")));
         String messages = SystemLocale.run(SystemLocale.POLISH_LATIN_2.applyTo(new ProcessBuilder(command)), 1);
         assertTrue(messages.contains("RocksDB needs a UTF-8 locale"), messages);
@@ -118,7 +118,9 @@ final class ServerLocaleIT {
         Class<?> main = isEmbedded ? EmbeddingHost.class : Main.class;
         ProcessBuilder builder = locale.applyTo(new ProcessBuilder(JavaCommand.of(List.of(), main.getName(), words)));
         builder.environment().putAll(disk.environment());
-        process = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
+        process = builder.redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
         Await.awaitText("ready to accept connections", () -> {
             assertTrue(process.isAlive(), log());
             return log();
@@ -140,14 +142,16 @@ final class ServerLocaleIT {
 
     /** RocksDB prints its options with the decimal comma of the locale. */
     private void checkOptionsOfRocksDb() throws IOException {
-        awaitQuietly("compactions are limited to the free space", () -> !options().contains(COMPACTION_LIMIT));
+        awaitQuietly(
+                "compactions are limited to the free space", () -> !options().contains(COMPACTION_LIMIT));
         String options = options();
         assertTrue(options.contains("blob_garbage_collection_force_threshold=0,250000"), "Cairn's own fraction");
         assertTrue(options.contains("max_bytes_for_level_multiplier=7,500000"), "the operator's fraction");
     }
 
     private String options() throws IOException {
-        Path newest = files(".*/store/OPTIONS-\\d+").max(Comparator.naturalOrder()).orElseThrow();
+        Path newest =
+                files(".*/store/OPTIONS-\\d+").max(Comparator.naturalOrder()).orElseThrow();
         try {
             return Files.readString(newest, ISO_8859_1);
         } catch (NoSuchFileException e) {
@@ -159,7 +163,8 @@ final class ServerLocaleIT {
         Path fault = disk.inject("buffered", "");
         Path expected = disk.inject("direct-expected", "");
         client.succeed("SCRUB");
-        awaitQuietly("the scrub ends", () -> !persistence(client, "scrub_last_time").equals("0"));
+        awaitQuietly(
+                "the scrub ends", () -> !persistence(client, "scrub_last_time").equals("0"));
         assertFalse(Files.exists(expected), "the scrub has not tried direct I/O");
         assertEquals("0", persistence(client, "corrupt_files"));
         Files.delete(fault);

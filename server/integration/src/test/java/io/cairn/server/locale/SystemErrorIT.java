@@ -10,7 +10,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Checks that each system error is recognized in other languages and encodings, and that no other is taken for it. */
 final class SystemErrorIT {
     static List<SystemLocale> locales() {
-        List<SystemLocale> locales = new ArrayList<>(List.of(SystemLocale.GERMAN_MESSAGES, SystemLocale.POLISH_LATIN_2));
+        List<SystemLocale> locales =
+                new ArrayList<>(List.of(SystemLocale.GERMAN_MESSAGES, SystemLocale.POLISH_LATIN_2));
         if (Tier.isFull()) {
             locales.addAll(List.of(
                     SystemLocale.TURKISH,

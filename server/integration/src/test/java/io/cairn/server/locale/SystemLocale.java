@@ -39,7 +39,8 @@ record SystemLocale(String name, String language) {
                         && Files.exists(Path.of("/usr/share/locale", language, "LC_MESSAGES/libc.mo")),
                 "the packages locales and libc-l10n are not installed");
         compile();
-        ProcessBuilder cat = new ProcessBuilder("cat", COMPILED.resolve("missing").toString());
+        ProcessBuilder cat =
+                new ProcessBuilder("cat", COMPILED.resolve("missing").toString());
         setVariables(cat.environment());
         String message = run(cat, 1);
         assertTrue(message.contains("missing"), message);

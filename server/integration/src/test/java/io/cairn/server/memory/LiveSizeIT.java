@@ -10,6 +10,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.DiskCache;
 import io.cairn.testing.server.RunningServer;
@@ -46,7 +47,7 @@ final class LiveSizeIT {
             RespClient client = one.client();
             client.succeed("DEBUG", "SET-ACTIVE-EXPIRE", 0); // the size must not change between two readings
             other.client().succeed("REPLICAOF", "127.0.0.1", primary.port());
-            for (int round = 0; round < 12; round++) {
+            for (int round = 0; round < Tier.choose(3, 12); round++) {
                 if (round % 3 == 2) { // the count then runs during the writes
                     one.set("maxdisk", 0);
                     one.set("maxdisk", "100gb");

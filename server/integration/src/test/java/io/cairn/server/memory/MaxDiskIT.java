@@ -17,7 +17,6 @@ import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -64,7 +63,6 @@ final class MaxDiskIT {
     }
 
     @Test
-    @Tag("smoke")
     void logsAnnouncesAndCountsEvictions() throws IOException {
         try (RunningServer server = RunningServer.start(directives("volatile-ttl", "--notify-keyspace-events", "Ee"));
                 DiskCache cache = new DiskCache(server.port());

@@ -5,10 +5,12 @@ import static io.cairn.testing.peer.Await.awaitInfo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the rows in memory stay below {@code maxmemory}. */
@@ -104,8 +106,9 @@ final class MaxMemoryIT {
 
     @Test
     void volatilePolicyEvictsOnlyKeysWithATtl() throws IOException {
-        for (String policy :
-                new String[] {"volatile-lru", "volatile-lrm", "volatile-lfu", "volatile-random", "volatile-ttl"}) {
+        for (String policy : Tier.choose(
+                List.of("volatile-lru", "volatile-ttl"),
+                List.of("volatile-lru", "volatile-lrm", "volatile-lfu", "volatile-random", "volatile-ttl"))) {
             try (RunningServer server =
                             RunningServer.inMemory("--maxmemory", Long.toString(LIMIT), "--maxmemory-policy", policy);
                     RawClient wire = server.connect()) {

@@ -7,6 +7,7 @@ import io.cairn.server.differential.Families;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that append-only files written by a real server yield the same data when imported at the first start. */
 final class AppendOnlyFilesIT {
-    private static final int COMMANDS = 3000;
+    private static final int COMMANDS = Tier.choose(1200, 3000);
 
     @TempDir
     private Path directory;

@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests FAILOVER under write load. Either server may be a real Redis. */
-@Tag("smoke")
 class FailoverIT {
     private static final String LOCAL = "127.0.0.1";
 
@@ -61,6 +60,7 @@ class FailoverIT {
     }
 
     @Test
+    @Tag("smoke")
     void betweenTwoCairns() throws Exception {
         try (RunningServer one = RunningServer.start();
                 RunningServer other = RunningServer.start()) {
@@ -77,6 +77,7 @@ class FailoverIT {
     }
 
     @Test
+    @Tag("smoke")
     void fromARealRedis() throws Exception {
         try (Peer one = Peer.startInstalled();
                 RunningServer other = RunningServer.start()) {

@@ -15,12 +15,10 @@ import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests how a full resync in chunks treats the primary's clients, and the guarantee of synchronous replication. */
-@Tag("smoke")
 class FullResyncIT {
     private static final int KEYS = 300;
 

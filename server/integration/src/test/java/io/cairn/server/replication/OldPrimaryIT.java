@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.peer.RespClient;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * are replicated, although its creation never was.
  */
 final class OldPrimaryIT {
-    private static final int COMMANDS = 4000;
+    private static final int COMMANDS = Tier.choose(1500, 4000);
 
     @TempDir
     Path directory;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -19,7 +20,7 @@ import java.util.concurrent.FutureTask;
  */
 final class ConcurrentScriptsIT {
     private static final int CLIENTS = 6;
-    private static final int CALLS = 250;
+    private static final int CALLS = Tier.choose(100, 250);
     private static final int ACCOUNTS = 8;
     private static final int MONEY = 1000;
 

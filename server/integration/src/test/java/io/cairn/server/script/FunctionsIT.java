@@ -18,7 +18,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks that function libraries still run after a transfer from or to a real server, a restart, or a load from a dump
@@ -117,7 +117,7 @@ final class FunctionsIT {
 
     /** Newer servers send theirs along with slots that move, also if they have none. */
     @ParameterizedTest
-    @EnumSource(PeerServer.class)
+    @MethodSource("io.cairn.testing.peer.PeerServer#ofTier")
     void restoreWhatNewerServersDump(PeerServer program) throws Exception {
         try (RedisProcess peer = RedisProcess.start(program.program(), directory);
                 io.cairn.testing.peer.RespClient theirs = peer.client();

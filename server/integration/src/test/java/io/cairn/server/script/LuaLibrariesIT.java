@@ -12,6 +12,7 @@ import io.cairn.server.lua.LuaTable;
 import io.cairn.server.lua.Prototype;
 import io.cairn.server.lua.Watch;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.Test;
  * including line numbers.
  */
 final class LuaLibrariesIT {
-    private static final int EXPRESSIONS = 600;
+    private static final int EXPRESSIONS = Tier.choose(200, 600);
     private static final int BATCH = 50;
 
     /** Writes results as text, to the last bit of numbers and byte of strings, and runs a function for its results or error. */

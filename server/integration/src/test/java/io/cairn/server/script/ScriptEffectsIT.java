@@ -9,6 +9,7 @@ import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.server.Logged;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that Cairn logs the same effects for a script as a real server propagates, including every MULTI. */
 final class ScriptEffectsIT {
-    private static final int SCRIPTS = 400;
+    private static final int SCRIPTS = Tier.choose(150, 400);
     /** Commands that do not go by chance or by the clock. */
     private static final Pattern SURE =
             Pattern.compile("(h|l|rp|z|pf).*|s(add|rem|move|diffstore|interstore|unionstore)");

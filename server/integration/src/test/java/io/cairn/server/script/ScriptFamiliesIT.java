@@ -8,6 +8,7 @@ import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.differential.Scripted;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
@@ -15,7 +16,7 @@ import java.util.Random;
 
 /** Checks that commands of all families have the same effects and replies in scripts as on a real server. */
 final class ScriptFamiliesIT {
-    private static final int COMMANDS = 4000;
+    private static final int COMMANDS = Tier.choose(1500, 4000);
     private static final int TRANSACTIONS = 100;
 
     @Seeded(runs = 1, longRuns = 20)

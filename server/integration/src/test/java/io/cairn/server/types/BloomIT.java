@@ -34,14 +34,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests Bloom filters against published output of Redis's module, which is not available as a reference server. */
-@Tag("smoke")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class BloomIT {
     /** The DUMP of Redis after {@code BF.RESERVE key 0.01 100}, from issue 3319 of Apache Kvrocks. */

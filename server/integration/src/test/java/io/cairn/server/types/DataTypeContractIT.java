@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +35,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * What a key of every type must support. Each test has a small and a large value of each {@link ValueType}, and
  * compares them through the type's own read command. A large value is stored in rows, and MIGRATE sends it in chunks.
  */
-@Tag("smoke")
 class DataTypeContractIT {
     private static final int SMALL = 5;
     private static final int LARGE = 4000;

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
+import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -57,6 +58,7 @@ class HarnessIT {
         inner.add(CAIRN);
         inner.afterEach(context(method, null));
         assertEquals(List.of(), list(reports));
+        assertFalse(Files.exists(inner.directory()));
 
         AssertionError failure = new AssertionError("the test has failed");
         inner = new Testbed(reports);
@@ -73,7 +75,11 @@ class HarnessIT {
         assertTrue(Files.readString(kept.resolve(node.name() + ".log")).contains("ready to accept connections"));
         assertTrue(Files.readString(kept.resolve(node.name() + ".info")).contains("role:master"));
         assertFalse(node.isRunning());
-        assertFalse(Files.exists(inner.directory()));
+        assertTrue(failure.getSuppressed()[0]
+                .getMessage()
+                .contains(inner.directory().toString()));
+        assertFalse(list(inner.directory()).isEmpty());
+        LocalFiles.deleteRecursively(inner.directory());
     }
 
     private static ExtensionContext context(Method test, @Nullable Throwable failure) {

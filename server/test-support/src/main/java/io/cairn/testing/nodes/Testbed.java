@@ -24,9 +24,9 @@ import org.opentest4j.TestAbortedException;
  * Owns the nodes of one test, their files, and whatever else must be closed after it. A test class declares it as
  * {@code @RegisterExtension final Testbed testbed = new Testbed();}.
  *
- * <p>After the test, the processes are killed and their files deleted. If the test has failed, the log and the INFO of
- * each node are kept below {@code target/failsafe-reports}, and a suppressed exception of the failure names the
- * directory and shows the end of each log.
+ * <p>After the test, the processes are killed and their files deleted. If the test has failed, the files stay, and the
+ * log and the INFO of each node are copied below {@code target/failsafe-reports}. A suppressed exception of the failure
+ * names both directories and shows the end of each log.
  *
  * <p><i>Confined to the test's thread.</i>
  */
@@ -139,11 +139,16 @@ public final class Testbed implements BeforeEachCallback, AfterEachCallback {
                 String test = context.getRequiredTestClass().getSimpleName() + "."
                         + context.getRequiredTestMethod().getName();
                 failure.addSuppressed(new AssertionError(keepLogs(test)));
+            } else {
+                deleteFiles();
             }
-            try (Stream<Path> files = Files.walk(directory())) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
+        }
+    }
+
+    private void deleteFiles() throws IOException {
+        try (Stream<Path> files = Files.walk(directory())) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
             }
         }
     }
@@ -151,7 +156,8 @@ public final class Testbed implements BeforeEachCallback, AfterEachCallback {
     /** Returns the text for the failure. */
     private String keepLogs(String test) throws IOException {
         Path kept = Files.createTempDirectory(Files.createDirectories(reports), test + "-");
-        StringBuilder text = new StringBuilder("the logs of the nodes are in " + kept);
+        StringBuilder text =
+                new StringBuilder("the logs of the nodes are in " + kept + "\ntheir data is in " + directory());
         for (Node node : nodes) {
             Files.write(kept.resolve(node.name() + ".info"), Latin1.bytes(lastInfo.getOrDefault(node.name(), "")));
             String log = node.log();

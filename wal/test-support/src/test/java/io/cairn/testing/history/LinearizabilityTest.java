@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -144,7 +145,8 @@ final class LinearizabilityTest {
     @Test
     void findsOneStaleReadAfterManyUnknownWrites() {
         RegisterHistory history = new RegisterHistory();
-        for (int i = 0; i < 1000; i++) {
+        int writes = Tier.choose(300, 1000);
+        for (int i = 0; i < writes; i++) {
             if (i % 20 == 0) {
                 history.begin(Request.write("k", "unknown" + i));
             }
@@ -152,7 +154,7 @@ final class LinearizabilityTest {
             history.begin(Request.read("k")).read("v" + i);
         }
         assertEquals(List.of(), history.violations());
-        history.begin(Request.read("k")).read("v998");
+        history.begin(Request.read("k")).read("v" + (writes - 2));
         assertEquals(1, history.violations().size());
     }
 }

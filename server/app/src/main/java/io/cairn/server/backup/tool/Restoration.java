@@ -84,8 +84,7 @@ final class Restoration {
     }
 
     /** Restores from the archive at a location, and prints the result. */
-    void run(String location, Console console, Clock clock, StepObserver steps, boolean printsJson)
-            throws IOException {
+    void run(String location, Console console, Clock clock, StepObserver steps, boolean printsJson) throws IOException {
         Target wanted = target.target(console, clock);
         Restorer.Result result;
         try (ProgressDisplay progress = new ProgressDisplay(console)) {

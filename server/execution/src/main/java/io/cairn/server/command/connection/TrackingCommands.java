@@ -107,7 +107,8 @@ final class TrackingCommands {
             throw error("You can't specify both OPTIN mode and OPTOUT mode");
         }
         if (before != null
-                && ((optIn && before.mode().optOut()) || (optOut && before.mode().optIn()))) {
+                && ((optIn && before.mode().optOut())
+                        || (optOut && before.mode().optIn()))) {
             throw error("You can't switch OPTIN/OPTOUT mode" + OTHER_MODE);
         }
         List<byte[]> all = broadcast ? prefixes(before, prefixes) : List.of();

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests atomic slot migration between two nodes: the data arrives unchanged, and active clients are redirected. */
-@Tag("smoke")
 class SlotMovesIT {
     private static final int MANY = 100_000;
     private static final long FAR_MILLIS = 4_000_000_000_000L;
@@ -127,6 +126,7 @@ class SlotMovesIT {
     }
 
     @Test
+    @Tag("smoke")
     void clientsOfTheSlotAreRedirected() throws IOException {
         Cluster nodes = Cluster.create(testbed.startClusterNodes(2), 2);
         try (RespClient client = nodes.node(0).connect();

@@ -19,7 +19,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests how a node starts from its data directory and configuration. */
 class NodeStartIT {
@@ -51,7 +51,7 @@ class NodeStartIT {
 
     /** The folder of another server makes the same node of Cairn: its id and slots, and its keys. */
     @ParameterizedTest
-    @EnumSource(PeerServer.class)
+    @MethodSource("io.cairn.testing.peer.PeerServer#ofTier")
     void startsFromTheDirectoryOfARealNode(PeerServer program) throws IOException, InterruptedException {
         String id;
         String[] node = {"--cluster-enabled", "yes", "--cluster-port", Integer.toString(FreePort.find())};

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests a Cairn node in a Redis or Valkey cluster: it joins, wins an election, and casts a deciding vote. */
 class RealNodesIT {
@@ -114,7 +115,7 @@ class RealNodesIT {
     }
 
     @ParameterizedTest
-    @EnumSource(PeerServer.class)
+    @MethodSource("io.cairn.testing.peer.PeerServer#ofTier")
     void realNodesElectACairnNode(PeerServer program) throws IOException, InterruptedException {
         List<Real> nodes = List.of(real(program), real(program), real(program));
         for (int i = 0; i < 3; i++) {
@@ -148,7 +149,7 @@ class RealNodesIT {
     }
 
     @ParameterizedTest
-    @EnumSource(PeerServer.class)
+    @MethodSource("io.cairn.testing.peer.PeerServer#ofTier")
     void cairnNodeVotesForARealNode(PeerServer program) throws IOException, InterruptedException {
         Real second = real(program);
         Real third = real(program);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.Topology;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RealReplicasIT {
     private static final int SLOT = 0;
     private static final String TAG = "{06S}";
-    private static final int LISTS = 3000;
+    private static final int LISTS = Tier.choose(300, 3000);
 
     @TempDir
     private Path directory;

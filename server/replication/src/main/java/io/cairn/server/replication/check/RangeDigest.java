@@ -78,7 +78,8 @@ final class RangeDigest extends KeyDigests {
     static boolean isBound(byte[] position) {
         return position.length == 0
                 || Arrays.equals(position, END)
-                || (position.length >= Integer.BYTES && ByteBuffer.wrap(position).getInt() > 0);
+                || (position.length >= Integer.BYTES
+                        && ByteBuffer.wrap(position).getInt() > 0);
     }
 
     /**
