@@ -10,11 +10,9 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills a process while it appends, rolls, syncs and trims, and checks that all acknowledged records are recovered. */
-@Tag("smoke")
 class CrashIT {
     @TempDir
     Path path;
