@@ -14,6 +14,7 @@ import io.cairn.testing.peer.PeerServer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -83,6 +84,7 @@ class MemberElectionIT {
     }
 
     @Test
+    @Tag("smoke")
     void aClusterFailsOverAfterItGrowsAndAfterItShrinks() throws IOException {
         List<Node> first = addThree();
         List<Node> second = addThree();

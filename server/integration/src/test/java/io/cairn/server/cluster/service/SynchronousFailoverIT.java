@@ -18,7 +18,6 @@ import io.cairn.testing.server.Holder;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -82,7 +81,6 @@ class SynchronousFailoverIT {
     }
 
     @Test
-    @Tag("smoke")
     void aShardWaitsForTheReplicaThatHasTheLastWrite() throws IOException {
         Node primary = cairn();
         Node stale = cairn();
