@@ -11,7 +11,6 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.server.differential.Node;
-import io.cairn.testing.Tier;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -27,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks that reads do not step over the same deleted rows again and again, wherever the deletions are stored. */
 class DeletedRowsTest {
-    private static final int HISTORY = Tier.choose(1500, 4000);
+    private static final int HISTORY = 4000;
     private static final int LIVE = 2;
     private static final int ROUNDS = 10;
 
@@ -142,7 +141,7 @@ class DeletedRowsTest {
         }
         flushIf(true);
         long bytes = store.stats().get("sst_bytes");
-        assertTrue(bytes < 3L * HISTORY, bytes + " bytes");
+        assertTrue(bytes < 3 * HISTORY, bytes + " bytes");
     }
 
     /** Refreshing a TTL moves the key's entry in the expiry index, whose first entry the janitor keeps looking up. */
