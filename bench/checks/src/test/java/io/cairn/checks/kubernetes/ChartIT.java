@@ -91,6 +91,7 @@ class ChartIT {
     }
 
     @Test
+    @Tag("full")
     void sentinelGroupLosesNoWrite() throws Exception {
         try (Release release = new Release(api, "sentinel", directory);
                 Application writer = install(release, "mode=sentinel")) {

@@ -47,6 +47,7 @@ class ClusterLauncherIT {
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
         builder.environment().put("CAIRN_NO_BUILD", "1");
+        builder.environment().merge("CAIRN_JAVA_OPTS", " -XX:TieredStopAtLevel=1", String::concat);
         Process process = builder.start();
         process.getOutputStream().close();
         return process;

@@ -3,7 +3,6 @@ package io.cairn.server.crash;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.testing.LiveDirectory;
-import io.cairn.testing.Tier;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
@@ -82,7 +81,7 @@ final class CorruptCacheIT {
             Await.awaitInfo(client, "used_disk_counting:0");
             flip(file, 100, (int) Files.size(file) * 9 / 10);
             client.succeed("CONFIG", "SET", "maxdisk", "1mb");
-            Await.await("writes are refused", () -> write(client, KEYS, Tier.choose(20, 500)) > 0);
+            Await.await("writes are refused", () -> write(client, KEYS, 500) > 0);
             assertEquals("OK", client.text("FLUSHALL"));
         }
     }

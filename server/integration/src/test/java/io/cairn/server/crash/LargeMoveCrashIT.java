@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Presets;
 import io.cairn.testing.nodes.SlotClient;
@@ -43,7 +44,7 @@ class LargeMoveCrashIT {
     private static final int TARGET = 1;
     private static final int SLOT = 0;
     private static final String[] KEYS = {"{06S}string", "{06S}stream", "{06S}hash"};
-    private static final int PARTS = 160;
+    private static final int PARTS = Tier.choose(60, 160);
     private static final int PART_BYTES = 100_000;
 
     @RegisterExtension

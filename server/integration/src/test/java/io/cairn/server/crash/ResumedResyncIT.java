@@ -36,6 +36,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -393,6 +394,7 @@ class ResumedResyncIT {
     }
 
     @Test
+    @Tag("full")
     void twoReplicasResumeAtDifferentPositions() throws Exception {
         try (Replica first = new Replica(primary.port(), false, false);
                 Replica second = MEGABYTES < 50

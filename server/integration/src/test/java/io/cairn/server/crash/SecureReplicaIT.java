@@ -11,10 +11,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that replication over TLS resumes from its previous offset after either side is killed. */
+@Tag("full")
 class SecureReplicaIT {
     private static final int VALUE_BYTES = 500;
     private static final int KEYS = 20_000; // 10 MB, which are more than buffers take

@@ -4,6 +4,7 @@ import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.Testbed;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests atomic slot migration between two nodes: the data arrives unchanged, and active clients are redirected. */
 class SlotMovesIT {
-    private static final int MANY = 100_000;
+    private static final int MANY = Tier.choose(25_000, 100_000);
     private static final long FAR_MILLIS = 4_000_000_000_000L;
 
     @RegisterExtension
