@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,22 +37,28 @@ final class ContinuousIntegrationIT {
 
     @Test
     void expectedSkipIsNamedAndCounted() throws IOException {
-        assertResult(0, "cairn: skipped: SomeIT#expected: on request\ncairn: 16 passed, 0 failed, 1 skipped\n");
+        assertResult(0, "cairn: skipped: SomeIT#expected: on request\ncairn: 15 passed, 0 failed, 1 skipped\n");
     }
 
     @Test
     void repeatsTheTimesOfAllStepsAtTheEnd() throws IOException {
-        String output = assertResult(0, "cairn: 16 passed, 0 failed, 1 skipped\n");
+        String output = assertResult(0, "cairn: 15 passed, 0 failed, 1 skipped\n");
         assertLinesMatch(
                 List.of(
                         ">> the steps >>",
                         "cairn: 5 passed, 0 failed, 0 skipped",
                         "cairn: slowest:     7 s  io.cairn.SomeIT",
                         "cairn: time:     9 s  build",
-                        "cairn: time: +\\d+ s  package tests and tour",
+                        "cairn: time: +\\d+ s  package tests",
                         "cairn: time: +\\d+ s  .ci/run in all",
                         ">> the counts >>"),
                 output.lines().toList());
+    }
+
+    @Test
+    void fullRunHasAllTestsAndTheTour() throws IOException {
+        stub("bin/cairn-test", "[ \"$1\" = --full ] && echo 'cairn: 20 passed, 0 failed, 0 skipped'");
+        assertResult(0, "cairn: 26 passed, 0 failed, 0 skipped\n", "--full");
     }
 
     @Test
@@ -60,7 +67,7 @@ final class ContinuousIntegrationIT {
                 echo 'cairn: skipped: the image: no namespaces here'
                 echo 'cairn: 4 passed, 0 failed, 1 skipped'
                 """);
-        assertResult(1, "unexpected skip: the image: no namespaces here\ncairn: 15 passed, 1 failed, 1 skipped\n");
+        assertResult(1, "unexpected skip: the image: no namespaces here\ncairn: 14 passed, 1 failed, 1 skipped\n");
     }
 
     @Test
@@ -68,7 +75,7 @@ final class ContinuousIntegrationIT {
         stub("bin/cairn-test", "echo 'cairn: 10 passed, 0 failed, 0 skipped'; exit 1");
         stub("bin/cairn-tour", "false");
         stub("packaging/test", "false");
-        assertResult(1, "cairn: 10 passed, 3 failed, 0 skipped\n");
+        assertResult(1, "cairn: 10 passed, 3 failed, 0 skipped\n", "--full");
     }
 
     private void stub(String name, String commands) throws IOException {
@@ -78,10 +85,11 @@ final class ContinuousIntegrationIT {
         assertTrue(script.toFile().setExecutable(true));
     }
 
-    private String assertResult(int status, String lastLines) throws IOException {
-        Process process = new ProcessBuilder("bash", root.resolve(".ci/run").toString())
-                .redirectErrorStream(true)
-                .start();
+    private String assertResult(int status, String lastLines, String... arguments) throws IOException {
+        List<String> command =
+                new ArrayList<>(List.of("bash", root.resolve(".ci/run").toString()));
+        command.addAll(List.of(arguments));
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertTrue(output.endsWith(lastLines), output);
         assertEquals(status, process.onExit().join().exitValue(), output);
