@@ -68,8 +68,11 @@ class RollingUpgradeIT {
             assertEquals("OK", replicas.get(0).call("CLUSTER", "FAILOVER"));
             Await.await("the failover", () -> awaitPrimary() != former);
             Node mixed = awaitWrites(writer);
-            String refusal = mixed.reply("JSON.SET", "document", "$", "{}");
-            assertTrue(refusal.startsWith("Failure"), refusal);
+            // A type is refused while a member lacks it, as release 1.0 does JSON.
+            boolean lacksJson =
+                    Await.field(former.text("INFO", "server"), "cairn_version").startsWith("1.0.");
+            String reply = mixed.reply("JSON.SET", "document", "$", "{}");
+            assertTrue(reply.startsWith(lacksJson ? "Failure" : "OK"), reply);
             CommandRun.of("check-replicas", "-p", mixed.port()).exited(0);
             upgrade(former);
             awaitWrites(writer).awaitReply("OK", "JSON.SET", "document", "$", "{}");
