@@ -22,6 +22,7 @@
   <!-- Each module depends only on modules that are listed before it. -->
   <modules>
     <module>wal/test-support</module>
+    <module>wal/platform</module>
     <module>wal</module>
     <module>engine</module>
     <module>engine/test-support</module>
@@ -137,6 +138,11 @@
         <scope>import</scope>
       </dependency>
 
+      <dependency>
+        <groupId>io.cairn</groupId>
+        <artifactId>platform</artifactId>
+        <version>${project.version}</version>
+      </dependency>
       <dependency>
         <groupId>io.cairn</groupId>
         <artifactId>wal</artifactId>
@@ -803,11 +809,11 @@ java.util.concurrent.ForkJoinPool#commonPool()
             </goals>
             <configuration>
               <excludes>
-                <exclude>io/cairn/wal/time/**</exclude>
+                <exclude>io/cairn/platform/time/**</exclude>
                 <exclude>io/cairn/bench/**</exclude>
               </excludes>
               <signatures>
-@defaultMessage Use the injected io.cairn.wal.time.Clock, or Stopwatch to time the work of a thread
+@defaultMessage Use the injected io.cairn.platform.time.Clock, or Stopwatch to time the work of a thread
 java.lang.System#currentTimeMillis()
 java.lang.System#nanoTime()
 java.time.Clock#system(**)

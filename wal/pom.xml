@@ -16,6 +16,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>platform</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>

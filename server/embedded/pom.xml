@@ -186,6 +186,10 @@
               </filters>
               <relocations>
                 <relocation>
+                  <pattern>io.cairn.platform</pattern>
+                  <shadedPattern>io.cairn.internal.platform</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>io.cairn.wal</pattern>
                   <shadedPattern>io.cairn.internal.wal</shadedPattern>
                 </relocation>

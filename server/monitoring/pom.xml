@@ -17,7 +17,7 @@
   <dependencies>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>wal</artifactId>
+      <artifactId>platform</artifactId>
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>

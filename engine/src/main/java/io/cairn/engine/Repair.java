@@ -13,7 +13,7 @@ import io.cairn.engine.rows.Refusal;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.salvage.Losses;
 import io.cairn.engine.salvage.ReadableKeys;
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package io.cairn.engine;
 
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.keyspace.state.Keyspace;
-import io.cairn.wal.PeriodicTask;
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.threads.PeriodicTask;
+import io.cairn.platform.time.Clock;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.cairn.engine;
 
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;

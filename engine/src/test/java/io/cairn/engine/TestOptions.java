@@ -3,8 +3,8 @@ package io.cairn.engine;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.platform.time.Clock;
 import io.cairn.wal.WalOptions;
-import io.cairn.wal.time.Clock;
 import java.nio.file.Path;
 
 /**

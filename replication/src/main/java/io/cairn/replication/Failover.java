@@ -2,10 +2,10 @@ package io.cairn.replication;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
+import io.cairn.platform.time.Clock;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.replica.TakeOverListener;
-import io.cairn.wal.time.Clock;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

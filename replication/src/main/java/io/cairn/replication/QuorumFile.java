@@ -1,8 +1,8 @@
 package io.cairn.replication;
 
+import io.cairn.platform.Platform;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.replication.quorum.VoterState;
-import io.cairn.wal.LocalFiles;
-import io.cairn.wal.Platform;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,7 @@
 package io.cairn.snapshot;
 
 import io.cairn.engine.entry.EntrySink;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbException;
 import io.cairn.snapshot.rdb.RdbHeader;
@@ -10,7 +11,6 @@ import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbReader;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
 import io.cairn.snapshot.rdb.RdbWriter;
-import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -1,5 +1,6 @@
 package io.cairn.wal;
 
+import io.cairn.platform.files.Directory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.LongAdder;

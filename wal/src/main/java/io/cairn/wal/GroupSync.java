@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.threads.Threads;
+import io.cairn.platform.time.Stopwatch;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;

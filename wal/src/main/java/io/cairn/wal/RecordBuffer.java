@@ -1,5 +1,6 @@
 package io.cairn.wal;
 
+import io.cairn.platform.files.OpenFile;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,13 +14,13 @@ import java.util.zip.CRC32C;
 final class RecordBuffer {
     private static final int WINDOW_BYTES = 256 << 10;
 
-    private final WalFile file;
+    private final OpenFile file;
     private final CRC32C crc = new CRC32C();
     private final ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
     private long windowStart;
     private int windowLength;
 
-    RecordBuffer(WalFile file) {
+    RecordBuffer(OpenFile file) {
         this.file = file;
     }
 

@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import io.cairn.platform.files.Directory;
+import io.cairn.platform.files.OpenFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -310,7 +312,7 @@ final class Recovery {
     }
 
     private void truncate(String name, long size) throws IOException {
-        try (WalFile file = directory.openWrite(name)) {
+        try (OpenFile file = directory.openWrite(name)) {
             file.truncate(size);
             file.sync();
         }

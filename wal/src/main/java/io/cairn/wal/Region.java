@@ -1,5 +1,6 @@
 package io.cairn.wal;
 
+import io.cairn.platform.files.OpenFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -14,12 +15,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class Region {
     private final Segment segment;
-    private final WalFile file;
+    private final OpenFile file;
     private final long position;
     private final int length;
     private final AtomicBoolean released = new AtomicBoolean();
 
-    Region(Segment segment, WalFile file, long position, int length) {
+    Region(Segment segment, OpenFile file, long position, int length) {
         this.segment = segment;
         this.file = file;
         this.position = position;

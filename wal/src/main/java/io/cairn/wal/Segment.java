@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import io.cairn.platform.files.Directory;
+import io.cairn.platform.files.OpenFile;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -37,12 +39,12 @@ final class Segment {
     private volatile boolean sealed;
     private volatile long checkedFrom; // later records were verified or written since the WAL was opened
 
-    private @Nullable WalFile data;
-    private @Nullable WalFile side;
+    private @Nullable OpenFile data;
+    private @Nullable OpenFile side;
     private long parts; // bytes of an incomplete record, written after the end
     private final CRC32C partsChecksum = new CRC32C();
 
-    private @Nullable WalFile reading;
+    private @Nullable OpenFile reading;
     private int readers;
     private boolean retired;
 
@@ -74,7 +76,7 @@ final class Segment {
     /** Creates an active segment: first the side file with its header, then the empty segment file. */
     static Segment create(Directory directory, SideFormat.Header header) throws IOException {
         Segment segment = new Segment(directory, header);
-        WalFile side = directory.create(SideFormat.sideName(header.base()));
+        OpenFile side = directory.create(SideFormat.sideName(header.base()));
         try {
             side.write(SideFormat.header(header), 0);
             segment.data = directory.create(SideFormat.logName(header.base()));
@@ -236,9 +238,9 @@ final class Segment {
                 entry = search.search(from + 1, entries) + 1;
             }
         }
-        WalFile bytes = open(data);
+        OpenFile bytes = open(data);
         bytes.copyTo(bytes, Math.max(0, from - header.base()), end - header.base());
-        WalFile slots = open(side);
+        OpenFile slots = open(side);
         slots.copyTo(slots, SideFormat.SLOT * entry, SideFormat.SLOT * (entries + 1));
     }
 
@@ -250,7 +252,7 @@ final class Segment {
 
     /** Writes the footer. The segment must be synced and must receive no more records. */
     void writeFooter() throws IOException {
-        WalFile file = open(side);
+        OpenFile file = open(side);
         long at = SideFormat.SLOT * (entries + 1);
         try {
             file.write(SideFormat.footer(header.base(), end, entries), at);
@@ -270,8 +272,8 @@ final class Segment {
     }
 
     void closeWriters() throws IOException {
-        WalFile first = data;
-        WalFile second = side;
+        OpenFile first = data;
+        OpenFile second = side;
         data = null;
         side = null;
         try (first;
@@ -280,7 +282,7 @@ final class Segment {
         }
     }
 
-    private static WalFile open(@Nullable WalFile file) throws IOException {
+    private static OpenFile open(@Nullable OpenFile file) throws IOException {
         if (file == null) {
             throw new IOException("segment is not open for writing");
         }
@@ -290,7 +292,7 @@ final class Segment {
     // ---- reading
 
     /** Opens the segment file for a reader, which must {@link #release} it. Returns null if the segment is retired. */
-    synchronized @Nullable WalFile acquire() throws IOException {
+    synchronized @Nullable OpenFile acquire() throws IOException {
         if (retired) {
             return null;
         }

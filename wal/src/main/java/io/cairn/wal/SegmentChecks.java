@@ -1,5 +1,8 @@
 package io.cairn.wal;
 
+import io.cairn.platform.SystemError;
+import io.cairn.platform.files.Directory;
+import io.cairn.platform.files.OpenFile;
 import java.io.IOException;
 import java.util.List;
 import org.slf4j.Logger;
@@ -50,7 +53,7 @@ final class SegmentChecks {
         if (segment.isChecked(from)) {
             return;
         }
-        WalFile log = lookup.held(segment.acquire(), from);
+        OpenFile log = lookup.held(segment.acquire(), from);
         try (SideReader entries = lookup.held(segment.readEntries(), from)) {
             long index = entries.search(from + 1, segment.entries());
             long first = segment.base();

@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import io.cairn.platform.files.Directory;
+import io.cairn.platform.files.OpenFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -83,7 +85,7 @@ record SegmentScan(
             Kind kind = names.contains(log) ? Kind.DIFFERENT : Kind.UNFINISHED;
             return withoutHeader(base, kind, side, "side file has " + sideSize + " bytes, less than a header", -1);
         }
-        try (WalFile sideFile = directory.openRead(side)) {
+        try (OpenFile sideFile = directory.openRead(side)) {
             ByteBuffer slot = ByteBuffer.allocate(SideFormat.SLOT);
             sideFile.readFully(slot, 0);
             SideFormat.Header header = SideFormat.parseHeader(side, base, slot);
@@ -95,7 +97,7 @@ record SegmentScan(
                 Kind kind = sideSize == SideFormat.SLOT ? Kind.UNFINISHED : Kind.HALF_MISSING;
                 return withoutHeader(base, kind, log, "segment file is missing", provenDurable(sideFile, base, 0));
             }
-            try (WalFile logFile = directory.openRead(log)) {
+            try (OpenFile logFile = directory.openRead(log)) {
                 SideReader tail = new SideReader(sideFile, base, 2);
                 long last = sideSize / SideFormat.SLOT - 2;
                 if (last > 0 && tail.slot(last) && tail.isFooter()) {
@@ -113,7 +115,7 @@ record SegmentScan(
     /**
      * The highest durable position recorded in an intact slot from entry {@code from} onwards, or -1 if there is none.
      */
-    private static long provenDurable(WalFile sideFile, long base, long from) throws IOException {
+    private static long provenDurable(OpenFile sideFile, long base, long from) throws IOException {
         SideReader side = new SideReader(sideFile, base, 1024);
         long proven = -1;
         for (long i = from; side.slot(i); i++) {
@@ -126,7 +128,7 @@ record SegmentScan(
         return proven;
     }
 
-    private static SegmentScan sealed(SideFormat.Header header, SideReader tail, long sideSize, WalFile log)
+    private static SegmentScan sealed(SideFormat.Header header, SideReader tail, long sideSize, OpenFile log)
             throws IOException {
         long base = header.base();
         long end = tail.footerEnd();
@@ -151,8 +153,8 @@ record SegmentScan(
     private static final class Unsealed {
         private final SideFormat.Header header;
         private final SideReader side;
-        private final WalFile sideFile;
-        private final WalFile log;
+        private final OpenFile sideFile;
+        private final OpenFile log;
         private final RecordBuffer records;
         private long end;
         private long entries;
@@ -160,7 +162,7 @@ record SegmentScan(
         private long millis;
         private long proven = -1;
 
-        Unsealed(SideFormat.Header header, WalFile sideFile, WalFile log) {
+        Unsealed(SideFormat.Header header, OpenFile sideFile, OpenFile log) {
             this.header = header;
             this.sideFile = sideFile;
             this.side = new SideReader(sideFile, header.base(), 1024);

@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import io.cairn.platform.files.Directory;
+import io.cairn.platform.files.OpenFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,14 +17,14 @@ import java.nio.ByteBuffer;
 final class SideReader implements Closeable {
     private static final int CHUNK_SLOTS = 1024;
 
-    private final WalFile file;
+    private final OpenFile file;
     private final long base;
     private final ByteBuffer chunk;
     private long chunkFirst; // index of the first entry in the chunk
     private int chunkCount;
     private int at; // offset of the current slot in the chunk
 
-    SideReader(WalFile file, long base, int chunkSlots) {
+    SideReader(OpenFile file, long base, int chunkSlots) {
         this.file = file;
         this.base = base;
         this.chunk = ByteBuffer.allocate(chunkSlots * SideFormat.SLOT);

@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import io.cairn.platform.files.Directory;
+import io.cairn.platform.files.OpenFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -67,7 +69,7 @@ public final class WalCursor implements Closeable {
         }
     }
 
-    private record OpenSegment(long base, SideReader entries, WalFile log, RecordBuffer records) {}
+    private record OpenSegment(long base, SideReader entries, OpenFile log, RecordBuffer records) {}
 
     private final Directory directory;
     private final WalOptions options;
@@ -144,7 +146,7 @@ public final class WalCursor implements Closeable {
 
     /** Switches to the segment with the given base. Returns null if it does not exist or is not completely created. */
     private @Nullable OpenSegment open(long base) throws IOException {
-        WalFile side = null;
+        OpenFile side = null;
         try {
             side = directory.openRead(SideFormat.sideName(base));
             ByteBuffer slot = ByteBuffer.allocate(SideFormat.SLOT);
@@ -156,7 +158,7 @@ public final class WalCursor implements Closeable {
                 }
                 return null;
             }
-            WalFile log = directory.openRead(SideFormat.logName(base));
+            OpenFile log = directory.openRead(SideFormat.logName(base));
             close();
             segment = new OpenSegment(base, new SideReader(side, base, 1024), log, new RecordBuffer(log));
             side = null;

@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import io.cairn.platform.files.Directory;
+import io.cairn.platform.files.OpenFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -133,7 +135,7 @@ final class WalOpener {
      * Earlier footers are durable, because each was synced before the next was written.
      */
     private void rewriteFooter(SegmentScan scan) throws IOException {
-        try (WalFile side = directory.openWrite(SideFormat.sideName(scan.base()))) {
+        try (OpenFile side = directory.openWrite(SideFormat.sideName(scan.base()))) {
             side.write(
                     SideFormat.footer(scan.base(), scan.end(), scan.entries()), SideFormat.SLOT * (scan.entries() + 1));
             side.sync();

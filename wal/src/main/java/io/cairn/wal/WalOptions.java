@@ -1,5 +1,6 @@
 package io.cairn.wal;
 
+import io.cairn.platform.BootId;
 import java.util.function.Supplier;
 
 /**

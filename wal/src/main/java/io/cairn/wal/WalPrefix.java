@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import io.cairn.platform.files.Directory;
+import io.cairn.platform.files.OpenFile;
 import java.io.IOException;
 
 /**
@@ -29,16 +31,16 @@ final class WalPrefix {
     private static void copyPart(Directory from, Segment segment, long end, int dbAtEnd, Directory to)
             throws IOException {
         long base = segment.base();
-        try (WalFile bytes = from.openRead(SideFormat.logName(base));
-                WalFile copy = to.create(SideFormat.logName(base))) {
+        try (OpenFile bytes = from.openRead(SideFormat.logName(base));
+                OpenFile copy = to.create(SideFormat.logName(base))) {
             bytes.copyTo(copy, 0, end - base);
             copy.sync();
             copyEntries(from, segment, end, dbAtEnd, to, bytes);
         }
     }
 
-    private static void copyEntries(Directory from, Segment segment, long end, int dbAtEnd, Directory to, WalFile bytes)
-            throws IOException {
+    private static void copyEntries(
+            Directory from, Segment segment, long end, int dbAtEnd, Directory to, OpenFile bytes) throws IOException {
         long base = segment.base();
         long entries = segment.entries();
         long completeRecords;
@@ -55,8 +57,8 @@ final class WalPrefix {
                 millis = search.millis();
             }
         }
-        try (WalFile side = from.openRead(SideFormat.sideName(base));
-                WalFile copy = to.create(SideFormat.sideName(base))) {
+        try (OpenFile side = from.openRead(SideFormat.sideName(base));
+                OpenFile copy = to.create(SideFormat.sideName(base))) {
             long length = SideFormat.SLOT * (completeRecords + 1);
             side.copyTo(copy, 0, length);
             if (completeEnd < end) { // the copy ends in the middle of a record

@@ -1,5 +1,6 @@
 package io.cairn.wal;
 
+import io.cairn.platform.files.OpenFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,7 +22,7 @@ public final class WalReader implements Closeable {
     private final LongSupplier limit;
     private long position;
     private @Nullable Segment segment;
-    private @Nullable WalFile file;
+    private @Nullable OpenFile file;
 
     /** @param limit supplies the position up to which reading is currently allowed */
     WalReader(Wal wal, long position, LongSupplier limit) throws IOException {
@@ -125,7 +126,7 @@ public final class WalReader implements Closeable {
 
     private void openSegment() throws IOException {
         Segment containing = wal.lookup().containing(position);
-        WalFile opened;
+        OpenFile opened;
         try {
             opened = containing.acquire();
         } catch (CorruptWalException e) {
@@ -155,7 +156,7 @@ public final class WalReader implements Closeable {
         return segment;
     }
 
-    private WalFile file() throws IOException {
+    private OpenFile file() throws IOException {
         if (file == null) {
             throw new IOException("The reader is closed");
         }

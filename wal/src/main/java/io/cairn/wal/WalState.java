@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import io.cairn.platform.files.Directory;
+import io.cairn.platform.files.OpenFile;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -100,7 +102,7 @@ record WalState(Status status, SyncPolicy policy, long start, long durable, WalI
 
     private static ByteBuffer content(Directory directory) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(directory.size(FILE)));
-        try (WalFile file = directory.openRead(FILE)) {
+        try (OpenFile file = directory.openRead(FILE)) {
             file.readFully(bytes, 0);
         }
         return bytes.flip();
@@ -134,7 +136,7 @@ record WalState(Status status, SyncPolicy policy, long start, long durable, WalI
 
     /** The first phase of {@link #write}. If it fails, the old file remains in effect. */
     void prepare(Directory directory) throws IOException {
-        try (WalFile file = directory.create(TEMPORARY)) {
+        try (OpenFile file = directory.create(TEMPORARY)) {
             file.write(encode(), 0);
             file.sync();
         }

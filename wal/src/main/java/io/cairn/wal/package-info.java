@@ -6,10 +6,8 @@
  * deletes old segments as retention and pins allow, and creates readers that follow the tail. A WAL position is a
  * replication offset. Code that also runs with the WAL disabled uses {@link io.cairn.wal.CommitLog}.
  *
- * <p>All file access goes through {@link io.cairn.wal.Directory}, so that tests can simulate any disk
- * failure. This package does not depend on commands, the row store or sockets; every other module may use it.
- * It therefore also has their shared code for threads, files and their errors: {@link io.cairn.wal.Threads},
- * {@link io.cairn.wal.LocalFiles} and {@link io.cairn.wal.SystemError}.
+ * <p>All file access goes through {@link io.cairn.platform.files.Directory}, so that tests can simulate any disk
+ * failure. This package does not depend on commands, the row store or sockets.
  */
 @NullMarked
 package io.cairn.wal;

@@ -1,5 +1,6 @@
 package io.cairn.wal;
 
+import io.cairn.platform.files.FsDirectory;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.files.FsDirectory;
 import io.cairn.testing.Seeded;
 import java.io.DataInputStream;
 import java.io.EOFException;

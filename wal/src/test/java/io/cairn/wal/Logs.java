@@ -2,6 +2,7 @@ package io.cairn.wal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.platform.files.Directory;
 import io.cairn.wal.simulation.SimulatedDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.files.FsDirectory;
 import io.cairn.wal.simulation.SimulatedDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;

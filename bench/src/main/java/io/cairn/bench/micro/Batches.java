@@ -5,7 +5,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.types.string.Strings;
-import io.cairn.wal.FsDirectory;
+import io.cairn.platform.files.FsDirectory;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.cairn.bench.micro;
 
 import io.cairn.bench.process.Scratch;
-import io.cairn.wal.FsDirectory;
+import io.cairn.platform.files.FsDirectory;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;

@@ -2,13 +2,13 @@ package io.cairn.bench.micro;
 
 import io.cairn.bench.process.Scratch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.geo.GeoCommands;
 import io.cairn.server.command.strings.BitmapCommands;
 import io.cairn.server.execution.ReplayExecutor;
 import io.cairn.server.stats.Counters;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

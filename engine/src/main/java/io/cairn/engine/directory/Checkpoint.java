@@ -16,7 +16,7 @@ import io.cairn.engine.rows.rocks.FileChecksums;
 import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.engine.types.Libraries;
-import io.cairn.wal.LocalFiles;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
 import java.io.Closeable;

@@ -2,9 +2,9 @@ package io.cairn.engine.directory;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.state.DialectHistory;
-import io.cairn.wal.LocalFiles;
-import io.cairn.wal.Platform;
-import io.cairn.wal.SystemError;
+import io.cairn.platform.Platform;
+import io.cairn.platform.SystemError;
+import io.cairn.platform.files.LocalFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -3,7 +3,7 @@ package io.cairn.engine.directory;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.replay.WalTail;
 import io.cairn.engine.resp.RequestEncoder;
-import io.cairn.wal.LocalFiles;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalReader;

@@ -3,7 +3,7 @@ package io.cairn.engine.directory;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
-import io.cairn.wal.LocalFiles;
+import io.cairn.platform.files.LocalFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -17,7 +17,7 @@ import io.cairn.engine.rows.UsageClock;
 import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.wal.LocalFiles;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import java.io.Closeable;

@@ -1,8 +1,8 @@
 package io.cairn.engine.inspect;
 
 import io.cairn.engine.directory.DataDirectory;
-import io.cairn.wal.Directory;
-import io.cairn.wal.FsDirectory;
+import io.cairn.platform.files.Directory;
+import io.cairn.platform.files.FsDirectory;
 import io.cairn.wal.WalCursor;
 import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalOptions;

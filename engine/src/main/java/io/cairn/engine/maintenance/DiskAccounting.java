@@ -17,7 +17,7 @@ import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.SkippingCursor;
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -11,7 +11,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyUsage;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.RowCursor;
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -17,7 +17,7 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.SkippingCursor;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.hash.Hashes;
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;

@@ -2,7 +2,7 @@ package io.cairn.engine.maintenance;
 
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.LostWrites;
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.cairn.engine.maintenance;
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.Generation;
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.cairn.engine.maintenance;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.StoreFullException;
-import io.cairn.wal.PeriodicTask;
+import io.cairn.platform.threads.PeriodicTask;
 import java.io.IOException;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

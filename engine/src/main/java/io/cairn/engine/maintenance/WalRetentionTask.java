@@ -7,7 +7,7 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.StoreFullException;
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;

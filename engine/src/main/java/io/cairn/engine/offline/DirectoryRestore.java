@@ -16,7 +16,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.DataTypes;
-import io.cairn.wal.LocalFiles;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.wal.WalIdentity;
 import java.io.Closeable;
 import java.io.IOException;

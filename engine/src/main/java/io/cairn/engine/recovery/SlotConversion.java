@@ -14,7 +14,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.Stopwatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -3,7 +3,7 @@ package io.cairn.engine.recovery;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Generation;
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -5,9 +5,9 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestTooLargeException;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.wal.RecordClock;
 import io.cairn.wal.Wal;
-import io.cairn.wal.time.Stopwatch;
 import java.io.Closeable;
 import java.io.IOException;
 

@@ -1,7 +1,7 @@
 package io.cairn.engine.rows;
 
-import io.cairn.wal.time.CallLatency;
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.CallLatency;
+import io.cairn.platform.time.Stopwatch;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;

@@ -1,6 +1,6 @@
 package io.cairn.engine.rows;
 
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

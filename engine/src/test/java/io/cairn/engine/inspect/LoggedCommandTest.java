@@ -3,8 +3,8 @@ package io.cairn.engine.inspect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.files.FsDirectory;
 import io.cairn.testing.Seeded;
-import io.cairn.wal.FsDirectory;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalCursor;
 import io.cairn.wal.WalOptions;

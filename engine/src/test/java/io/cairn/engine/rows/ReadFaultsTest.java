@@ -4,7 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.Stopwatch;
 import java.lang.management.ManagementFactory;
 import org.junit.jupiter.api.Test;
 

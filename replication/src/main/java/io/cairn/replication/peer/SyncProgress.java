@@ -1,6 +1,6 @@
 package io.cairn.replication.peer;
 
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 import java.util.Locale;
 
 /**

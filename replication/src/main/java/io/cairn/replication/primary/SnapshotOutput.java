@@ -1,8 +1,8 @@
 package io.cairn.replication.primary;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.snapshot.rdb.RdbOutput;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;

@@ -1,7 +1,7 @@
 package io.cairn.replication.primary;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.ReplicationSettings;
-import io.cairn.wal.time.Clock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 

@@ -1,7 +1,7 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.replay.CommandApplier;
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

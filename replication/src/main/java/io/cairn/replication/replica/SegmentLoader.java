@@ -1,10 +1,10 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.directory.Staging;
+import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.threads.Threads;
 import io.cairn.snapshot.chunk.ChunkDecoder;
 import io.cairn.snapshot.chunk.ChunkParser;
-import io.cairn.wal.LocalFiles;
-import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;

@@ -1,6 +1,6 @@
 package io.cairn.replication.simulation;
 
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;

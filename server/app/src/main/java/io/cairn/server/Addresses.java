@@ -1,5 +1,6 @@
 package io.cairn.server;
 
+import io.cairn.platform.Platform;
 import io.cairn.server.cluster.group.GroupService;
 import io.cairn.server.cluster.group.GroupSettings;
 import io.cairn.server.config.ConfigException;
@@ -9,7 +10,6 @@ import io.cairn.server.config.Directives;
 import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.net.Network;
-import io.cairn.wal.Platform;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;

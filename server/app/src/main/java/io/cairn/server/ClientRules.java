@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.maintenance.Janitor;
 import io.cairn.engine.rows.Refusal;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.acl.Account;
 import io.cairn.server.acl.Denial;
 import io.cairn.server.acl.User;
@@ -26,7 +27,6 @@ import io.cairn.server.pubsub.Broker;
 import io.cairn.server.replication.RoleRules;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Sessions;
-import io.cairn.wal.time.Clock;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

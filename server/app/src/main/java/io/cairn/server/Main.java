@@ -1,14 +1,14 @@
 package io.cairn.server;
 
 import io.cairn.engine.rows.StorageException;
+import io.cairn.platform.SystemError;
+import io.cairn.platform.threads.Threads;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.server.launch.Secrets;
-import io.cairn.wal.SystemError;
-import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;

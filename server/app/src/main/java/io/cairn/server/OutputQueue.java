@@ -1,7 +1,7 @@
 package io.cairn.server;
 
-import io.cairn.wal.Threads;
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.threads.Threads;
+import io.cairn.platform.time.Stopwatch;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,7 @@
 package io.cairn.server;
 
 import io.cairn.engine.rows.rocks.RocksTuning;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.server.backup.BackupService;
 import io.cairn.server.cluster.group.GroupSettings;
 import io.cairn.server.cluster.service.ClusterSettings;
@@ -17,7 +18,6 @@ import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.monitoring.Monitoring;
 import io.cairn.server.persistence.DataFiles;
-import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;

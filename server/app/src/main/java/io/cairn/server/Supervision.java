@@ -1,10 +1,10 @@
 package io.cairn.server;
 
+import io.cairn.platform.Platform;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.PipedFiles;
-import io.cairn.wal.Platform;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;

@@ -1,6 +1,6 @@
 package io.cairn.embedded;
 
-import io.cairn.wal.LocalFiles;
+import io.cairn.platform.files.LocalFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.invoke.MethodHandle;

@@ -1,6 +1,6 @@
 package io.cairn.embedded;
 
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;

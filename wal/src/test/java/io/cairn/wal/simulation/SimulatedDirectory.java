@@ -1,7 +1,7 @@
 package io.cairn.wal.simulation;
 
-import io.cairn.wal.Directory;
-import io.cairn.wal.WalFile;
+import io.cairn.platform.files.Directory;
+import io.cairn.platform.files.OpenFile;
 import java.io.Closeable;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -195,7 +195,7 @@ public final class SimulatedDirectory implements Directory {
     }
 
     @Override
-    public synchronized WalFile create(String name) throws IOException {
+    public synchronized OpenFile create(String name) throws IOException {
         change(Fault.Operation.CREATE, name);
         Inode inode = names.get(name);
         if (inode == null) {
@@ -208,12 +208,12 @@ public final class SimulatedDirectory implements Directory {
     }
 
     @Override
-    public synchronized WalFile openWrite(String name) throws IOException {
+    public synchronized OpenFile openWrite(String name) throws IOException {
         return openRead(name);
     }
 
     @Override
-    public synchronized WalFile openRead(String name) throws IOException {
+    public synchronized OpenFile openRead(String name) throws IOException {
         requireAlive(life);
         begin(Fault.Operation.OPEN, name);
         return new SimulatedFile(this, name, find(name), life);

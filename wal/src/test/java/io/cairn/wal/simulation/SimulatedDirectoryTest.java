@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.wal.WalFile;
+import io.cairn.platform.files.OpenFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
@@ -28,7 +28,7 @@ class SimulatedDirectoryTest {
     @Test
     void killKeepsWrittenDataAndClosesOpenFiles() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory(1);
-        WalFile file = directory.create("a");
+        OpenFile file = directory.create("a");
         file.write(bytes(1, 2, 3), 0);
         directory.kill();
         assertArrayEquals(new byte[] {1, 2, 3}, directory.content("a"));
@@ -38,7 +38,7 @@ class SimulatedDirectoryTest {
     @Test
     void worstCasePowerLossKeepsOnlySyncedData() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory(1);
-        WalFile file = directory.create("a");
+        OpenFile file = directory.create("a");
         file.write(bytes(1, 2), 0);
         file.sync();
         directory.sync();
@@ -53,7 +53,7 @@ class SimulatedDirectoryTest {
     @Test
     void syncedFileOfUnsyncedNameIsLost() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory(1);
-        WalFile file = directory.create("a");
+        OpenFile file = directory.create("a");
         file.write(bytes(1), 0);
         file.sync();
         directory.losePower(0, 512);
@@ -66,7 +66,7 @@ class SimulatedDirectoryTest {
         for (int seed = 0; seed < 50; seed++) {
             SimulatedDirectory directory = new SimulatedDirectory(seed);
             directory.replace("a", new byte[] {1});
-            WalFile next = directory.create("a.tmp");
+            OpenFile next = directory.create("a.tmp");
             next.write(bytes(2), 0);
             next.sync();
             directory.rename("a.tmp", "a");
@@ -81,7 +81,7 @@ class SimulatedDirectoryTest {
         Set<String> seen = new HashSet<>();
         for (int seed = 0; seed < 100; seed++) {
             SimulatedDirectory directory = new SimulatedDirectory(seed);
-            WalFile file = directory.create("a");
+            OpenFile file = directory.create("a");
             directory.sync();
             file.write(bytes(1), 0);
             file.write(bytes(2), 1);
@@ -95,7 +95,7 @@ class SimulatedDirectoryTest {
     void fullDiskAcceptsPartOfAWrite() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory(1);
         directory.capacity(2);
-        WalFile file = directory.create("a");
+        OpenFile file = directory.create("a");
         IOException full = assertThrows(IOException.class, () -> file.write(bytes(1, 2, 3), 0));
         assertEquals(SimulatedDirectory.NO_SPACE, full.getMessage());
         assertEquals(2, file.size());
@@ -107,7 +107,7 @@ class SimulatedDirectoryTest {
     @Test
     void failedSyncDropsTheChangesPermanently() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory(1);
-        WalFile file = directory.create("a");
+        OpenFile file = directory.create("a");
         directory.sync();
         file.write(bytes(1), 0);
         directory.fault((operation, name) -> {
@@ -127,7 +127,7 @@ class SimulatedDirectoryTest {
         Set<Integer> lengths = new HashSet<>();
         for (int seed = 0; seed < 50; seed++) {
             SimulatedDirectory directory = new SimulatedDirectory(seed);
-            WalFile file = directory.create("a");
+            OpenFile file = directory.create("a");
             directory.crashAt(2);
             file.write(bytes(1), 0);
             assertThrows(SimulatedCrash.class, () -> file.write(bytes(2, 3), 1));
@@ -143,7 +143,7 @@ class SimulatedDirectoryTest {
         byte[][] results = new byte[2][];
         for (int i = 0; i < 2; i++) {
             SimulatedDirectory directory = new SimulatedDirectory(42);
-            WalFile file = directory.create("a");
+            OpenFile file = directory.create("a");
             directory.sync();
             file.write(ByteBuffer.allocate(100).put(99, (byte) 1), 0);
             file.write(bytes(1, 2, 3, 4, 5, 6, 7), 3);

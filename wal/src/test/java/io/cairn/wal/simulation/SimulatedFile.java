@@ -1,6 +1,6 @@
 package io.cairn.wal.simulation;
 
-import io.cairn.wal.WalFile;
+import io.cairn.platform.files.OpenFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -11,7 +11,7 @@ import java.nio.channels.FileChannel;
  *
  * <p><i>Thread-safe.</i>
  */
-final class SimulatedFile implements WalFile {
+final class SimulatedFile implements OpenFile {
     private final SimulatedDirectory directory;
     private final String name;
     private final Inode inode;

@@ -24,8 +24,8 @@ import io.cairn.engine.keyspace.lock.StripeQueue;
 import io.cairn.engine.keyspace.lock.Stripes;
 import io.cairn.engine.keyspace.state.Commit;
 import io.cairn.engine.keyspace.state.Keyspace;
-import io.cairn.wal.Threads;
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.threads.Threads;
+import io.cairn.platform.time.Clock;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -46,6 +46,7 @@ import org.junit.jupiter.api.TestFactory;
 class ArchitectureTest {
     /** The modules in their line, each with the libraries that it may use; it sees all modules before it. */
     private enum Module {
+        PLATFORM(),
         WAL("net.jpountz.."),
         ENGINE("org.rocksdb..", "net.jpountz..", "tools.jackson.core..", "com.sun.management.."),
         SNAPSHOT("net.jpountz.."),
@@ -617,6 +618,7 @@ class ArchitectureTest {
         noClasses()
                 .that()
                 .resideInAnyPackage(
+                        Module.PLATFORM.packages(),
                         Module.WAL.packages(),
                         Module.ENGINE.packages(),
                         Module.SNAPSHOT.packages(),
@@ -634,7 +636,7 @@ class ArchitectureTest {
     void onlyEntryPointsNameTheSystemClock() {
         noClasses()
                 .that()
-                .resideOutsideOfPackages(Module.BENCH.packages(), "io.cairn.wal.time")
+                .resideOutsideOfPackages(Module.BENCH.packages(), "io.cairn.platform.time")
                 .and()
                 .haveNameNotMatching(
                         ".*\\.(Server|Instance.*|BackupTool|RdbCommand|LogCommand.*|EngineOptions|EngineSettings)")

@@ -12,7 +12,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.WouldBlockException;
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -15,7 +15,7 @@ import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.keyspace.state.WriteAdmission;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.ReadPool;
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;

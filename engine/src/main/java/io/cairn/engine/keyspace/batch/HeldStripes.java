@@ -4,7 +4,7 @@ import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.engine.keyspace.lock.StripeQueue;
 import io.cairn.engine.keyspace.lock.Stripes;
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.Stopwatch;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.cairn.engine.keyspace.lock;
 
-import io.cairn.wal.Threads;
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.threads.Threads;
+import io.cairn.platform.time.Stopwatch;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.TimeUnit;

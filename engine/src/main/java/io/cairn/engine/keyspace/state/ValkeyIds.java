@@ -1,6 +1,6 @@
 package io.cairn.engine.keyspace.state;
 
-import io.cairn.wal.LocalFiles;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

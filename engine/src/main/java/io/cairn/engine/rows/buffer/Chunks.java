@@ -1,6 +1,6 @@
 package io.cairn.engine.rows.buffer;
 
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.util.Deque;
 import java.util.concurrent.LinkedBlockingDeque;

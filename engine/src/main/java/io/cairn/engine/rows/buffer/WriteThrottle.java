@@ -1,6 +1,6 @@
 package io.cairn.engine.rows.buffer;
 
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.Stopwatch;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**

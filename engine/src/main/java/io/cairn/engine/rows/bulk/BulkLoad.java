@@ -15,7 +15,7 @@ import io.cairn.engine.rows.rocks.RocksTuning;
 import io.cairn.engine.rows.rocks.RocksWriter;
 import io.cairn.engine.rows.rocks.SortedFiles;
 import io.cairn.engine.rows.rocks.SstIngester;
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package io.cairn.engine.rows.cache;
 
 import io.cairn.engine.rows.MemoryPool;
-import io.cairn.wal.Threads;
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.threads.Threads;
+import io.cairn.platform.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;

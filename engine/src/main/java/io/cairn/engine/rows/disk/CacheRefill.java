@@ -6,7 +6,7 @@ import io.cairn.engine.rows.cache.HotRows;
 import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RowCache;
 import io.cairn.engine.rows.rocks.RocksDatabase;
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.cache.KeyFilter;
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import java.util.concurrent.locks.Lock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;

@@ -2,7 +2,7 @@ package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.rocks.RocksDatabase;
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
 
 /**

@@ -2,7 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.wal.LocalFiles;
+import io.cairn.platform.files.LocalFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

@@ -3,7 +3,7 @@ package io.cairn.engine.rows.rocks;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.buffer.Table;
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.Stopwatch;
 import org.rocksdb.RateLimiter;
 import org.rocksdb.Statistics;
 import org.rocksdb.TickerType;

@@ -1,7 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
-import io.cairn.wal.SystemError;
+import io.cairn.platform.SystemError;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.Stopwatch;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;

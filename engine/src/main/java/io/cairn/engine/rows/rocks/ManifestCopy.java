@@ -1,10 +1,10 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
-import io.cairn.wal.Directory;
-import io.cairn.wal.FsDirectory;
-import io.cairn.wal.LocalFiles;
-import io.cairn.wal.WalFile;
+import io.cairn.platform.files.Directory;
+import io.cairn.platform.files.FsDirectory;
+import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.OpenFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -89,8 +89,8 @@ public final class ManifestCopy {
                 }
             }
         }
-        try (WalFile manifest = files.openRead(name);
-                WalFile copy = copiedBytes == 0 ? files.create(PREFIX + name) : files.openWrite(PREFIX + name)) {
+        try (OpenFile manifest = files.openRead(name);
+                OpenFile copy = copiedBytes == 0 ? files.create(PREFIX + name) : files.openWrite(PREFIX + name)) {
             manifest.copyTo(copy, copiedBytes, intact);
         }
         copiedBytes = intact;
@@ -132,8 +132,8 @@ public final class ManifestCopy {
         long intactCopy = ManifestFile.intactEnd(disk, PREFIX + name, 0, copiedBytes);
         if (intact < intactCopy && Files.exists(directory.resolve(name))) {
             // In place, because RocksDB has the file open. It only appends, after these bytes.
-            try (WalFile copy = disk.openRead(PREFIX + name);
-                    WalFile manifest = files.openWrite(name)) {
+            try (OpenFile copy = disk.openRead(PREFIX + name);
+                    OpenFile manifest = files.openWrite(name)) {
                 copy.copyTo(manifest, intact, intactCopy);
                 manifest.sync();
             }
@@ -199,14 +199,14 @@ public final class ManifestCopy {
         Directory source = FsDirectory.existing(store);
         String name = currentName(store, source.list());
         long copied = ManifestFile.intactEnd(source, PREFIX + name, 0, Long.MAX_VALUE);
-        try (WalFile restored = FsDirectory.existing(target).create(name)) {
+        try (OpenFile restored = FsDirectory.existing(target).create(name)) {
             if (copied > 0) {
-                try (WalFile copy = source.openRead(PREFIX + name)) {
+                try (OpenFile copy = source.openRead(PREFIX + name)) {
                     copy.copyTo(restored, 0, copied);
                 }
             }
             if (store.resolve(name).toFile().length() > copied) {
-                try (WalFile manifest = source.openRead(name)) {
+                try (OpenFile manifest = source.openRead(name)) {
                     manifest.copyTo(restored, copied, manifest.size());
                 }
             }

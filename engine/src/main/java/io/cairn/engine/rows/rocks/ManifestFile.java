@@ -1,8 +1,8 @@
 package io.cairn.engine.rows.rocks;
 
-import io.cairn.wal.Directory;
-import io.cairn.wal.SystemError;
-import io.cairn.wal.WalFile;
+import io.cairn.platform.SystemError;
+import io.cairn.platform.files.Directory;
+import io.cairn.platform.files.OpenFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -34,7 +34,7 @@ final class ManifestFile {
     static long intactEnd(Directory directory, String name, long from, long to) throws IOException {
         long end = from;
         ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        try (WalFile file = directory.openRead(name)) {
+        try (OpenFile file = directory.openRead(name)) {
             for (long at = from; at < to; at += block.limit()) {
                 block.clear().limit((int) Math.min(BLOCK_BYTES - at % BLOCK_BYTES, to - at));
                 int read = file.readFully(block, at);

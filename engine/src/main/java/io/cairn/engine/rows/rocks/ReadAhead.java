@@ -1,7 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

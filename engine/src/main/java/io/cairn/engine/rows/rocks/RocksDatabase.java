@@ -11,7 +11,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
-import io.cairn.wal.SystemError;
+import io.cairn.platform.SystemError;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

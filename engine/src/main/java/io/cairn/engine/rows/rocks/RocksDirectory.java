@@ -4,7 +4,7 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.buffer.Journal;
-import io.cairn.wal.Platform;
+import io.cairn.platform.Platform;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;

@@ -4,7 +4,7 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.WouldBlockException;
-import io.cairn.wal.SystemError;
+import io.cairn.platform.SystemError;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

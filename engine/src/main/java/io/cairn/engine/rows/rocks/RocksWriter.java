@@ -5,7 +5,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
-import io.cairn.wal.LocalFiles;
+import io.cairn.platform.files.LocalFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;

@@ -5,7 +5,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.StateKeys;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.wal.SystemError;
+import io.cairn.platform.SystemError;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.wal.FsDirectory;
+import io.cairn.platform.files.FsDirectory;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;

@@ -20,7 +20,7 @@ import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.rocks.DirectReads;
 import io.cairn.engine.rows.rocks.MachineMemory;
 import io.cairn.engine.rows.rocks.RocksOptions;
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,6 +2,7 @@ package io.cairn.server.inspect;
 
 import io.cairn.engine.inspect.LoggedCommand;
 import io.cairn.engine.inspect.WalFollower;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.restore.TimeParser;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
@@ -9,7 +10,6 @@ import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ToolException;
 import io.cairn.wal.CorruptWalException;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

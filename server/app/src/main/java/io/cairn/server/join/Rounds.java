@@ -1,9 +1,9 @@
 package io.cairn.server.join;
 
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ToolException;
-import io.cairn.wal.time.Stopwatch;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;

@@ -1,6 +1,6 @@
 package io.cairn.server.launch;
 
-import io.cairn.wal.LocalFiles;
+import io.cairn.platform.files.LocalFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -2,8 +2,8 @@ package io.cairn.server.launch;
 
 import io.cairn.engine.rows.rocks.MachineMemory;
 import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.cairn.platform.Platform;
 import io.cairn.server.config.PipedFiles;
-import io.cairn.wal.Platform;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

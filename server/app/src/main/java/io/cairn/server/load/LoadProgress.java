@@ -1,10 +1,10 @@
 package io.cairn.server.load;
 
 import io.cairn.engine.offline.DirectoryLoad;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.persistence.Loading;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.ProgressLine;
-import io.cairn.wal.time.Stopwatch;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 

@@ -1,5 +1,6 @@
 package io.cairn.server.rdb;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.persistence.Preference;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
@@ -11,7 +12,6 @@ import io.cairn.snapshot.digest.Difference;
 import io.cairn.snapshot.digest.KeyCopies;
 import io.cairn.snapshot.digest.KeyCopies.Copy;
 import io.cairn.snapshot.digest.KeyDigest;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.cairn.server.rdb;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
-import io.cairn.wal.time.Clock;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 

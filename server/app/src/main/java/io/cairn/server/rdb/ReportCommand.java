@@ -1,6 +1,7 @@
 package io.cairn.server.rdb;
 
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.platform.threads.Threads;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -17,7 +18,6 @@ import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ToolException;
-import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,6 +2,8 @@ package io.cairn.server.rdb;
 
 import io.cairn.engine.inspect.StoppedDirectory;
 import io.cairn.engine.keyspace.state.StepObserver;
+import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.restore.Expiring;
 import io.cairn.server.backup.restore.Restorer;
@@ -20,8 +22,6 @@ import io.cairn.server.tool.ServerSession;
 import io.cairn.server.tool.ToolException;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbReader;
-import io.cairn.wal.LocalFiles;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,7 @@
 package io.cairn.server.rebalance;
 
 import io.cairn.engine.entry.SlotRanges;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.rebalance.Plan.Move;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
@@ -10,7 +11,6 @@ import io.cairn.server.tool.Json;
 import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ProgressLine;
 import io.cairn.server.tool.ServerAddress;
-import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;

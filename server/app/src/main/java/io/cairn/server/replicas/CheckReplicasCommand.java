@@ -1,5 +1,7 @@
 package io.cairn.server.replicas;
 
+import io.cairn.platform.threads.Threads;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.replicas.Report.Verdict;
 import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.Console;
@@ -11,8 +13,6 @@ import io.cairn.server.tool.ProgressLine;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
 import io.cairn.server.tool.ToolException;
-import io.cairn.wal.Threads;
-import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

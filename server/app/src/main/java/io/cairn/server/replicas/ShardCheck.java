@@ -1,11 +1,11 @@
 package io.cairn.server.replicas;
 
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.replicas.Report.Verdict;
 import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.snapshot.digest.Difference;
-import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package io.cairn.server.status;
 
 import io.cairn.engine.entry.SlotRanges;
+import io.cairn.platform.threads.Threads;
 import io.cairn.server.Main;
 import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
-import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,6 +1,6 @@
 package io.cairn.server.tool;
 
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import java.util.concurrent.locks.LockSupport;
 
 /**

@@ -1,7 +1,7 @@
 package io.cairn.server.tool;
 
+import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.server.Printable;
-import io.cairn.wal.PeriodicTask;
 import java.io.PrintStream;
 import java.util.Locale;
 import java.util.function.Supplier;

@@ -1,12 +1,12 @@
 package io.cairn.server.trial;
 
+import io.cairn.platform.Platform;
 import io.cairn.server.join.CreateCommand;
 import io.cairn.server.join.ResizeCommand;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.ToolException;
-import io.cairn.wal.Platform;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

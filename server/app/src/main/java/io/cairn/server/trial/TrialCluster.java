@@ -1,12 +1,12 @@
 package io.cairn.server.trial;
 
 import io.cairn.engine.entry.SlotRanges;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Interruption;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ToolException;
-import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,6 +1,8 @@
 package io.cairn.server.backup;
 
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.platform.Platform;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.CorruptBackupException;
 import io.cairn.server.backup.archive.Lines;
@@ -9,8 +11,6 @@ import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.backup.storage.Cancellation;
 import io.cairn.server.backup.storage.DurableFiles;
 import io.cairn.server.backup.storage.Storage;
-import io.cairn.wal.Platform;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.ChainLink;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.archive.SampleArchive;
 import io.cairn.server.backup.storage.Checksums;
 import io.cairn.wal.WalIdentity;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

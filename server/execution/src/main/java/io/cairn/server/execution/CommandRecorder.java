@@ -1,6 +1,7 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
@@ -10,7 +11,6 @@ import io.cairn.server.stats.CommandCounters;
 import io.cairn.server.stats.CommandLog;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.LatencyEvents;
-import io.cairn.wal.time.Stopwatch;
 
 /**
  * Records executed commands in the command statistics, the slow log, the large request and reply logs, and HOTKEYS.

@@ -2,6 +2,7 @@ package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
@@ -11,7 +12,6 @@ import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Tracking;
 import io.cairn.server.stats.Counters;
-import io.cairn.wal.time.Stopwatch;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.rows.Need;
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import java.util.ArrayDeque;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;

@@ -1,13 +1,13 @@
 package io.cairn.server.net;
 
 import io.cairn.engine.rows.Refusal;
+import io.cairn.platform.threads.Threads;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.execution.Worker;
 import io.cairn.server.session.Session;
 import io.cairn.server.stats.Activity;
 import io.cairn.server.tls.Handshakes;
 import io.cairn.server.tls.Tls;
-import io.cairn.wal.Threads;
-import io.cairn.wal.time.Stopwatch;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;

@@ -1,10 +1,10 @@
 package io.cairn.server.net;
 
+import io.cairn.platform.threads.Threads;
+import io.cairn.platform.time.Clock;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.session.Sessions;
-import io.cairn.wal.Threads;
-import io.cairn.wal.time.Clock;
-import io.cairn.wal.time.Stopwatch;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;

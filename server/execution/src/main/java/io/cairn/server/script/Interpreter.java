@@ -1,6 +1,7 @@
 package io.cairn.server.script;
 
 import io.cairn.engine.entry.FunctionLibrary;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;
 import io.cairn.server.lua.Builtin;
@@ -12,7 +13,6 @@ import io.cairn.server.lua.MathLibrary;
 import io.cairn.server.lua.Prototype;
 import io.cairn.server.lua.Watch;
 import io.cairn.server.script.CompiledLibraries.Compiled;
-import io.cairn.wal.time.Stopwatch;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Iterator;

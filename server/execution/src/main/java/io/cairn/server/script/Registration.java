@@ -1,11 +1,11 @@
 package io.cairn.server.script;
 
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.lua.LuaFunction;
 import io.cairn.server.lua.LuaString;
 import io.cairn.server.lua.LuaTable;
 import io.cairn.server.script.CompiledLibraries.Compiled;
-import io.cairn.wal.time.Stopwatch;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumSet;

@@ -1,5 +1,6 @@
 package io.cairn.server.script;
 
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.lua.BitLibrary;
 import io.cairn.server.lua.Builtin;
@@ -19,7 +20,6 @@ import io.cairn.server.lua.StandardFunctions;
 import io.cairn.server.lua.StringLibrary;
 import io.cairn.server.lua.StructLibrary;
 import io.cairn.server.lua.TableLibrary;
-import io.cairn.wal.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;

@@ -1,6 +1,6 @@
 package io.cairn.server.stats;
 
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.Stopwatch;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;

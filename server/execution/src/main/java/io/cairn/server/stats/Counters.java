@@ -1,6 +1,6 @@
 package io.cairn.server.stats;
 
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,7 +1,7 @@
 package io.cairn.server.stats;
 
 import io.cairn.engine.rows.Refusal;
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.Stopwatch;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;

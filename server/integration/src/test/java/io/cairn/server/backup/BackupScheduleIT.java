@@ -2,10 +2,10 @@ package io.cairn.server.backup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;

@@ -1,8 +1,8 @@
 package io.cairn.server.history;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.differential.Subject;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

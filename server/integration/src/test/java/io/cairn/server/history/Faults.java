@@ -4,7 +4,7 @@ import io.cairn.engine.TestClock;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 

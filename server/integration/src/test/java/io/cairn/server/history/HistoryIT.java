@@ -1,5 +1,6 @@
 package io.cairn.server.history;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.differential.RespClient;
 import io.cairn.server.history.Workload.Feature;
 import io.cairn.testing.Seeded;
@@ -9,7 +10,6 @@ import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.server.SlowReads;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

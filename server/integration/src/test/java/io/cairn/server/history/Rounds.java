@@ -3,8 +3,8 @@ package io.cairn.server.history;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.history.Workload.Feature;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

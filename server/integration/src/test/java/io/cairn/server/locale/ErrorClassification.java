@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.SystemError;
 import io.cairn.server.Main;
-import io.cairn.wal.SystemError;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.Errors;
 import java.io.FileInputStream;
@@ -42,7 +42,7 @@ final class ErrorClassification {
         assertEquals(5, SystemError.values().length);
         for (String name : List.of("Platform", "ProvokedErrors", "ProvokedErrors$Call")) {
             try {
-                Class.forName("io.cairn.wal." + name);
+                Class.forName("io.cairn.platform." + name);
             } catch (ClassNotFoundException e) {
                 throw new AssertionError(e);
             }

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.cairn.platform.files.FsDirectory;
 import io.cairn.server.Main;
 import io.cairn.server.cli.Cairn;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.server.JavaCommand;
 import io.cairn.testing.server.RawClient;
-import io.cairn.wal.FsDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

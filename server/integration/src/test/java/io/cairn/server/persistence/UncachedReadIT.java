@@ -3,10 +3,10 @@ package io.cairn.server.persistence;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.testing.Processes;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.JavaCommand;
-import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.types.WouldBlockStore;
+import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.server.differential.RespClient;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.server.SlowReads;
-import io.cairn.wal.PeriodicTask;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package io.cairn.server.migration;
 
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.peers.PeerConnection;
-import io.cairn.wal.time.Stopwatch;
 
 /**
  * A connection to a MIGRATE target, and what is known about that server.

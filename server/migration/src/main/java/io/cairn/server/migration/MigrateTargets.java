@@ -1,9 +1,9 @@
 package io.cairn.server.migration;
 
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.peers.PeerConnection;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.tls.Tls;
-import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

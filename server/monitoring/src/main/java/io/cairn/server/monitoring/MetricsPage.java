@@ -1,5 +1,6 @@
 package io.cairn.server.monitoring;
 
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -8,7 +9,6 @@ import io.cairn.server.stats.CommandLog;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.LatencyEvents;
 import io.cairn.server.stats.LatencyHistogram;
-import io.cairn.wal.time.Stopwatch;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.cairn.server.monitoring;
 
+import io.cairn.platform.threads.Threads;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.acl.Users;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.ConfigException;
@@ -10,8 +12,6 @@ import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.tls.Tls;
-import io.cairn.wal.Threads;
-import io.cairn.wal.time.Stopwatch;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

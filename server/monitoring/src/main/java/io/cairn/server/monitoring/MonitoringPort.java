@@ -1,12 +1,12 @@
 package io.cairn.server.monitoring;
 
+import io.cairn.platform.threads.Threads;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.tls.Handshakes;
 import io.cairn.server.tls.Tls;
-import io.cairn.wal.Threads;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;

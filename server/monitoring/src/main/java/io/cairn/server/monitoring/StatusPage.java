@@ -6,10 +6,10 @@ import static io.cairn.server.monitoring.Units.percent;
 import static io.cairn.server.monitoring.Units.span;
 import static io.cairn.server.monitoring.Units.time;
 
+import io.cairn.platform.Platform;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.Counters;
-import io.cairn.wal.Platform;
 import java.util.Locale;
 import java.util.StringJoiner;
 

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.CommandCounters;
 import io.cairn.server.stats.Counters;
-import io.cairn.wal.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;

@@ -2,6 +2,7 @@ package io.cairn.server.monitoring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.acl.Users;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.Configuration;
@@ -9,7 +10,6 @@ import io.cairn.server.info.Info;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.tls.Tls;
-import io.cairn.wal.time.Clock;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

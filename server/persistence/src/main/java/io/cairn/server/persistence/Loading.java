@@ -1,7 +1,7 @@
 package io.cairn.server.persistence;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.info.InfoSection;
-import io.cairn.wal.time.Clock;
 import java.util.Locale;
 
 /**

@@ -1,8 +1,8 @@
 package io.cairn.server.persistence;
 
+import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
-import io.cairn.wal.PeriodicTask;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -2,11 +2,11 @@ package io.cairn.server.replication;
 
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
+import io.cairn.platform.time.Clock;
 import io.cairn.replication.primary.Acknowledgement;
 import io.cairn.replication.primary.FeedQuorum;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.server.command.Numbers;
-import io.cairn.wal.time.Clock;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;

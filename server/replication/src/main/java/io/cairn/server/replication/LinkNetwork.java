@@ -1,5 +1,6 @@
 package io.cairn.server.replication;
 
+import io.cairn.platform.threads.Threads;
 import io.cairn.replication.replica.Connector;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.session.Session;
@@ -7,7 +8,6 @@ import io.cairn.server.session.Sessions;
 import io.cairn.server.stats.Activity;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.tls.Tls;
-import io.cairn.wal.Threads;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;

@@ -1,6 +1,6 @@
 package io.cairn.testing.nodes;
 
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 
 /**
  * The clock of a server in the test's process. Slowing its monotonic time extends the timeouts that no directive sets.

@@ -2,6 +2,7 @@ package io.cairn.testing.server;
 
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.StepObserver;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.Server;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterStart;
@@ -10,7 +11,6 @@ import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.cairn.server.tls;
 
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 import java.io.ByteArrayInputStream;
 import java.security.GeneralSecurityException;
 import java.security.Provider;

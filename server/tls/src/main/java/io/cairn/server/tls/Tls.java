@@ -1,10 +1,10 @@
 package io.cairn.server.tls;
 
+import io.cairn.platform.threads.Threads;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
 import io.cairn.server.config.TlsDirectives;
-import io.cairn.wal.Threads;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;

@@ -2,6 +2,7 @@ package io.cairn.server.backup.tool;
 
 import io.cairn.engine.directory.ClusterDataException;
 import io.cairn.engine.resp.RequestEncoder;
+import io.cairn.platform.threads.Threads;
 import io.cairn.server.backup.restore.RestoredData;
 import io.cairn.server.backup.storage.Locations;
 import io.cairn.server.config.Configuration;
@@ -12,7 +13,6 @@ import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
 import io.cairn.server.tool.ToolException;
-import io.cairn.wal.Threads;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,10 +1,10 @@
 package io.cairn.server.backup.tool;
 
 import io.cairn.engine.keyspace.state.StepObserver;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.JsonOption;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -1,12 +1,12 @@
 package io.cairn.server.backup.tool;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.archive.Moments;
 import io.cairn.server.backup.restore.LoggedUnit;
 import io.cairn.server.backup.restore.LoggedUnits;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.JsonOption;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.cairn.server.backup.tool;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.archive.Moments;
 import io.cairn.server.backup.restore.Target;
 import io.cairn.server.backup.restore.TimeParser;
 import io.cairn.server.tool.Console;
-import io.cairn.wal.time.Clock;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;

@@ -2,9 +2,9 @@ package io.cairn.server.backup.archive;
 
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.backup.storage.Checksums;
-import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

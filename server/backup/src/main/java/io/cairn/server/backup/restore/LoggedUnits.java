@@ -1,9 +1,9 @@
 package io.cairn.server.backup.restore;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.Catalog;
 import io.cairn.server.backup.archive.LogPart;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.cairn.server.backup.storage;
 
-import io.cairn.wal.LocalFiles;
+import io.cairn.platform.files.LocalFiles;
 import java.io.Closeable;
 import java.io.FileOutputStream;
 import java.io.IOException;

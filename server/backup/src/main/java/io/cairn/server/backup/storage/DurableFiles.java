@@ -1,6 +1,6 @@
 package io.cairn.server.backup.storage;
 
-import io.cairn.wal.LocalFiles;
+import io.cairn.platform.files.LocalFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.cairn.server.backup.storage;
 
-import io.cairn.wal.Threads;
+import io.cairn.platform.threads.Threads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;

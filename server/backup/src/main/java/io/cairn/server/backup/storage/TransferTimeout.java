@@ -1,6 +1,6 @@
 package io.cairn.server.backup.storage;
 
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.state.StepObserver;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.restore.Expiring;
 import io.cairn.server.backup.restore.Restorer;
 import io.cairn.server.backup.restore.Target;
@@ -16,7 +17,6 @@ import io.cairn.server.backup.storage.Storage;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.EngineSettings;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;

@@ -2,8 +2,8 @@ package io.cairn.server.backup.archive;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.state.DialectHistory;
+import io.cairn.platform.files.FsDirectory;
 import io.cairn.server.backup.storage.Checksums;
-import io.cairn.wal.FsDirectory;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalOptions;

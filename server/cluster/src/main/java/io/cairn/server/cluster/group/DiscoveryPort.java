@@ -1,5 +1,7 @@
 package io.cairn.server.cluster.group;
 
+import io.cairn.platform.threads.Threads;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.acl.Users;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -8,8 +10,6 @@ import io.cairn.server.net.FailedAccepts;
 import io.cairn.server.session.Sessions;
 import io.cairn.server.tls.Handshakes;
 import io.cairn.server.tls.Tls;
-import io.cairn.wal.Threads;
-import io.cairn.wal.time.Clock;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;

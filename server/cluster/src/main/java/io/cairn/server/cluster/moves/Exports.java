@@ -2,13 +2,13 @@ package io.cairn.server.cluster.moves;
 
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.platform.threads.TaskThreads;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.moves.SlotMove.Direction;
 import io.cairn.server.cluster.moves.SlotMove.State;
 import io.cairn.server.command.CommandException;
-import io.cairn.wal.TaskThreads;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;

@@ -2,14 +2,14 @@ package io.cairn.server.cluster.moves;
 
 import io.cairn.engine.replay.CommandPrefetcher;
 import io.cairn.engine.resp.RequestDecoder;
+import io.cairn.platform.time.Clock;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.moves.SlotMove.State;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.session.Session;
-import io.cairn.wal.time.Clock;
-import io.cairn.wal.time.Stopwatch;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;

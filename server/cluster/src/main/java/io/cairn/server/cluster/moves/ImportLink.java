@@ -1,8 +1,8 @@
 package io.cairn.server.cluster.moves;
 
 import io.cairn.engine.resp.RequestEncoder;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.tls.Tls;
-import io.cairn.wal.time.Clock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;

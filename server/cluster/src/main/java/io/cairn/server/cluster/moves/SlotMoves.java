@@ -2,8 +2,8 @@ package io.cairn.server.cluster.moves;
 
 import static io.cairn.server.command.Reply.addField;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.command.Reply;
-import io.cairn.wal.time.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -1,10 +1,10 @@
 package io.cairn.server.cluster.node;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage.ShardState;
-import io.cairn.wal.time.Clock;
 import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.HashMap;

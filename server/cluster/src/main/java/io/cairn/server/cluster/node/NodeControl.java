@@ -1,12 +1,12 @@
 package io.cairn.server.cluster.node;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.Liveness;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
 import io.cairn.server.command.CommandException;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.cairn.server.cluster.node;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.SlotData;
-import io.cairn.wal.time.Clock;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.random.RandomGenerator;

@@ -1,5 +1,7 @@
 package io.cairn.server.cluster.service;
 
+import io.cairn.platform.threads.Threads;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.cluster.bus.BusMessage;
 import io.cairn.server.cluster.bus.BusProtocol;
 import io.cairn.server.cluster.bus.MemberNote;
@@ -15,8 +17,6 @@ import io.cairn.server.net.FailedAccepts;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.tls.Handshakes;
 import io.cairn.server.tls.Tls;
-import io.cairn.wal.Threads;
-import io.cairn.wal.time.Clock;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;

@@ -1,6 +1,8 @@
 package io.cairn.server.cluster.service;
 
 import io.cairn.engine.rows.Refusal;
+import io.cairn.platform.threads.PeriodicTask;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
@@ -10,8 +12,6 @@ import io.cairn.server.config.Directives;
 import io.cairn.server.peers.PeerConnection;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.tls.Tls;
-import io.cairn.wal.PeriodicTask;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.cairn.server.cluster.service;
 
+import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.threads.Threads;
 import io.cairn.server.config.ConfigText;
-import io.cairn.wal.LocalFiles;
-import io.cairn.wal.Threads;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;

@@ -3,6 +3,7 @@ package io.cairn.server.cluster.node;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.TestClock;
+import io.cairn.platform.time.Clock;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
@@ -11,7 +12,6 @@ import io.cairn.server.cluster.SlotData;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
 import io.cairn.server.cluster.bus.Header;
-import io.cairn.wal.time.Clock;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -5,6 +5,7 @@ import static io.cairn.testing.server.MockedPeers.REMOTE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.acl.Users;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.Configuration;
@@ -14,7 +15,6 @@ import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.MockedPeers;
 import io.cairn.testing.server.RawClient;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Program;
@@ -12,7 +13,6 @@ import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.server.CommandRun;
-import io.cairn.wal.LocalFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;

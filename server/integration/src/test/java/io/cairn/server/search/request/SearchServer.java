@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.differential.RespClient;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.RunningServer;
-import io.cairn.wal.time.Clock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -2,11 +2,11 @@ package io.cairn.server.replication.check;
 
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.platform.time.Clock;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;
 import io.cairn.snapshot.digest.KeyDigests;
-import io.cairn.wal.time.Clock;
-import io.cairn.wal.time.Stopwatch;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -2,10 +2,10 @@ package io.cairn.server.search.index;
 
 import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.IndexDefinition;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.search.lucene.Layout;
 import io.cairn.server.search.schema.Schema;
-import io.cairn.wal.time.Stopwatch;
 import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;

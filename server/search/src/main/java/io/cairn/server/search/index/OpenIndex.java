@@ -1,12 +1,12 @@
 package io.cairn.server.search.index;
 
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.platform.time.Clock;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.search.lucene.CommitPoint;
 import io.cairn.server.search.lucene.IndexFiles;
 import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Schema;
-import io.cairn.wal.time.Clock;
-import io.cairn.wal.time.Stopwatch;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;

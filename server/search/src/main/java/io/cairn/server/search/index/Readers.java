@@ -1,8 +1,8 @@
 package io.cairn.server.search.index;
 
 import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.platform.threads.Threads;
 import io.cairn.server.search.schema.Document;
-import io.cairn.wal.Threads;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package io.cairn.server.search.index;
 
-import io.cairn.wal.time.Stopwatch;
+import io.cairn.platform.time.Stopwatch;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Collection;

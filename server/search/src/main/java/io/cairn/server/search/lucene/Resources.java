@@ -1,6 +1,6 @@
 package io.cairn.server.search.lucene;
 
-import io.cairn.wal.time.Clock;
+import io.cairn.platform.time.Clock;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 

@@ -1,10 +1,10 @@
 package io.cairn.server.search.request;
 
 import io.cairn.engine.entry.IndexDefinition;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.search.aggregate.Aggregation;
 import io.cairn.server.search.index.Index;
-import io.cairn.wal.time.Clock;
 import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.List;

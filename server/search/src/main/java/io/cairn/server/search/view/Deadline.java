@@ -1,8 +1,8 @@
 package io.cairn.server.search.view;
 
 import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.CommandException;
-import io.cairn.wal.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
 
 /**

@@ -1,0 +1,105 @@
+package io.cairn.platform.files;
+
+import io.cairn.platform.Platform;
+import io.cairn.platform.SystemError;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.stream.Stream;
+
+/**
+ * The file operations that {@link Files} lacks: durable writes, uncached reads and recursive deletion.
+ *
+ * <p><i>Immutable.</i>
+ */
+public final class LocalFiles {
+    private static final int READ_BYTES = 256 << 10;
+
+    private LocalFiles() {}
+
+    /** Syncs a file or a directory. */
+    public static void sync(Path path) throws IOException {
+        DiskCalls.sync(path, () -> Platform.CURRENT.sync(path));
+    }
+
+    /** Creates or overwrites a file and syncs it, but not its directory. */
+    public static void write(Path file, byte[] content) throws IOException {
+        DiskCalls.sync(file, () -> writeAndSync(file, content));
+    }
+
+    private static void writeAndSync(Path file, byte[] content) throws IOException {
+        try (FileChannel channel = FileChannel.open(
+                file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
+            ByteBuffer bytes = ByteBuffer.wrap(content);
+            while (bytes.hasRemaining()) {
+                channel.write(bytes);
+            }
+            channel.force(true);
+        }
+    }
+
+    /** Atomically replaces a file with a synced one from the same directory, and then syncs that directory. */
+    public static void rename(Path temporary, Path file) throws IOException {
+        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+        sync(file.resolveSibling(""));
+    }
+
+    /** Opens a file for sequential reads that bypass the page cache where the file system allows it. */
+    public static InputStream readUncached(Path path) throws IOException {
+        OpenFile file = UncachedFile.open(path);
+        InputStream unbuffered = new InputStream() {
+            private long position;
+
+            @Override
+            public int read() throws IOException {
+                byte[] one = new byte[1];
+                return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
+            }
+
+            @Override
+            public int read(byte[] into, int offset, int length) throws IOException {
+                int read = length == 0 ? 0 : file.read(ByteBuffer.wrap(into, offset, length), position);
+                position += Math.max(0, read);
+                return read;
+            }
+
+            @Override
+            public void close() throws IOException {
+                file.close();
+            }
+        };
+        return new BufferedInputStream(unbuffered, READ_BYTES);
+    }
+
+    /** Whether a file on the disk has exactly the given content. A missing file or an unreadable sector does not. */
+    public static boolean hasContent(Path file, byte[] expected) throws IOException {
+        try (InputStream in = readUncached(file)) {
+            return Arrays.equals(in.readNBytes(expected.length + 1), expected);
+        } catch (IOException e) {
+            if (SystemError.isDataLoss(e)) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    /** Deletes a file, or a directory with its contents, if it exists. */
+    public static void deleteRecursively(Path path) throws IOException {
+        if (!Files.exists(path)) {
+            return;
+        }
+        try (Stream<Path> walk = Files.walk(path)) {
+            for (Path each : walk.sorted(Comparator.reverseOrder()).toList()) {
+                Files.deleteIfExists(each);
+            }
+        }
+    }
+}
