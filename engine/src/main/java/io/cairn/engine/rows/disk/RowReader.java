@@ -1,0 +1,248 @@
+package io.cairn.engine.rows.disk;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MetaKey;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowHash;
+import io.cairn.engine.rows.SplitRow;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.buffer.WriteBuffer;
+import io.cairn.engine.rows.cache.KeyFilter;
+import io.cairn.engine.rows.cache.RangeCache;
+import io.cairn.engine.rows.cache.RangeCursor;
+import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.rocks.CacheHitEstimator;
+import io.cairn.engine.rows.rocks.ReadAhead;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.engine.rows.rocks.RocksOptions;
+import java.util.List;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The read path of the store: it looks for a row in the caches and then in {@link StoredRows}, and caches what it has
+ * found there. Its methods are those of {@link io.cairn.engine.rows.RowStore}.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class RowReader {
+    private static final long AHEAD_BYTES_MAX = 4 << 20;
+
+    /** The divisor of the block cache size that limits one read-ahead. */
+    private static final int AHEAD_SHARE = 16;
+
+    private final RocksDatabase database;
+    private final WriteBuffer buffer;
+    private final StoredRows stored;
+    private final StoreCaches caches;
+    private final @Nullable RowCache metas;
+    private final @Nullable RowCache elements;
+    private final @Nullable RangeCache ranges;
+    private final KeyFilter keys;
+    private final ReadAhead ahead;
+
+    /** Finding a cached head is wasted work if its value row must be read from disk, so both reads count as one. */
+    private final CacheHitEstimator completeReads = new CacheHitEstimator();
+
+    RowReader(RocksDatabase database, WriteBuffer buffer, StoredRows stored, StoreCaches caches, RocksOptions options) {
+        this.database = database;
+        this.buffer = buffer;
+        this.stored = stored;
+        this.caches = caches;
+        this.metas = caches.of(Family.META);
+        this.elements = caches.of(Family.ROWS);
+        this.ranges = caches.ranges();
+        this.keys = caches.keys();
+        this.ahead = new ReadAhead(database::warm, Math.min(AHEAD_BYTES_MAX, options.blockCacheBytes() / AHEAD_SHARE));
+    }
+
+    byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+        if (family.hasNamespace()) {
+            int namespace = MetaKey.namespace(key);
+            byte[] name = MetaKey.name(key);
+            int hash = RowHash.of(namespace, name);
+            return family == Family.META
+                    ? meta(hash, namespace, name, mode)
+                    : stored.find(family, hash, namespace, name, mode);
+        }
+        return find(caches.of(family), family, RowHash.of(key), 0, key, mode);
+    }
+
+    byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
+        byte[] cached = metas == null ? RowCache.MISS : metas.find(hash, namespace, key);
+        if (cached != RowCache.MISS && !SplitRow.isHead(cached)) {
+            return fromCache(cached);
+        }
+        if (metas != null && keys.provesAbsent(hash)) {
+            return null;
+        }
+        return mode.mayWait()
+                ? readComplete(hash, namespace, key, mode)
+                : completeReads.attempt(() -> readComplete(hash, namespace, key, mode));
+    }
+
+    byte @Nullable [] head(int hash, int namespace, byte[] key, ReadOptions mode) {
+        return find(metas, Family.META, hash, namespace, key, mode);
+    }
+
+    /**
+     * Reads and caches a meta row with its value, without a lock. A value row in RocksDB belongs to the head that was
+     * read before it unless it has been written since. Such a write is still in the write buffer, or a flush has ended.
+     */
+    @SuppressWarnings("ThreadPriorityCheck") // the writer needs only a moment of CPU time to finish
+    private byte @Nullable [] readComplete(int hash, int namespace, byte[] key, ReadOptions mode) {
+        while (true) {
+            long flushed = buffer.flushedFrame();
+            int stamp = metas == null ? 0 : metas.stamp(hash);
+            byte[] row = peekPrefix(hash, namespace, key, SplitRow.HEAD_MAX_BYTES);
+            if (row == null || !SplitRow.isHead(row)) {
+                row = stored.find(Family.META, hash, namespace, key, mode);
+            }
+            if (row == null || !SplitRow.isHead(row)) {
+                if (metas != null) {
+                    metas.fill(hash, namespace, key, row, stamp);
+                }
+                return row;
+            }
+            byte[] value = database.get(Family.VALUES, MetaKey.of(namespace, key), mode);
+            byte[] newer = buffer.find(Family.VALUES, hash, namespace, key);
+            if (newer == null && buffer.flushedFrame() == flushed) {
+                byte[] joined = SplitRow.join(row, value);
+                if (metas != null) {
+                    metas.fillJoined(hash, namespace, key, row, joined, stamp);
+                }
+                return joined;
+            }
+            if (newer != null && newer != RowChanges.DELETED) {
+                return newer;
+            }
+            StorageException failure = buffer.failure();
+            if (failure != null && newer != null) {
+                throw failure; // the commit that deleted the value row will never finish
+            }
+            Thread.yield();
+        }
+    }
+
+    int valueBytes(Family family, byte[] key, ReadOptions mode) {
+        int hash = RowHash.of(key);
+        RowCache cache = caches.of(family);
+        byte[] row = cache == null ? RowCache.MISS : cache.find(hash, 0, key);
+        row = row == RowCache.MISS ? buffer.find(family, hash, 0, key) : row;
+        return row == null ? database.valueBytes(family, key, mode) : row == RowChanges.DELETED ? -1 : row.length;
+    }
+
+    int touchMetas(int[] hashes, int count) {
+        return metas == null ? 0 : metas.touch(hashes, count, keys);
+    }
+
+    int touchElements(int[] hashes, int count) {
+        return elements == null ? 0 : elements.touch(hashes, count);
+    }
+
+    byte @Nullable [] peekPrefix(int hash, int namespace, byte[] key, int limit) {
+        return metas == null ? null : metas.peekPrefix(hash, namespace, key, limit);
+    }
+
+    /** Looks up a row in the cache, then in the write buffer, then in RocksDB. */
+    private byte @Nullable [] find(
+            @Nullable RowCache cache, Family family, int hash, int namespace, byte[] key, ReadOptions mode) {
+        if (cache == null) {
+            return stored.find(family, hash, namespace, key, mode);
+        }
+        byte[] cached = cache.find(hash, namespace, key);
+        if (cached != RowCache.MISS) {
+            return fromCache(cached);
+        }
+        if (family == Family.META && keys.provesAbsent(hash)) {
+            return null;
+        }
+        int stamp = cache.stamp(hash);
+        byte[] row = stored.find(family, hash, namespace, key, mode);
+        if (family == Family.META || mode.fillsCaches()) {
+            cache.fill(hash, namespace, key, row, stamp);
+        }
+        return row;
+    }
+
+    private byte @Nullable [] fromCache(byte[] row) {
+        requireOpen();
+        return row == RowChanges.DELETED ? null : row;
+    }
+
+    RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+        RangeCache known = mode == ReadOptions.PREFETCH ? null : ranges; // ranges are read under the key's lock
+        if (known != null && to != null && (family == Family.ROWS || family == Family.SCORES)) {
+            requireOpen();
+            RowCursor cursor =
+                    known.cursor(family, from, to, mode.fillsCaches(), new UncachedRange(family, from, to, mode));
+            if (cursor != null) {
+                return cursor;
+            }
+        }
+        return stored.cursor(family, from, to, mode);
+    }
+
+    RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random) {
+        byte[] end = MetaKey.of(namespace + 1, new byte[0]);
+        return caches.randomKeys().draw(namespace, count, mode, random, from -> cursor(Family.META, from, end, mode));
+    }
+
+    List<RowCursor.Pick> random(
+            Family family, byte[] from, byte[] to, long count, int wanted, ReadOptions mode, RandomGenerator random) {
+        requireOpen();
+        if (elements == null || ranges == null) {
+            return List.of();
+        }
+        List<RowCursor.Pick> drawn = family == Family.ROWS ? elements.random(from, count, wanted, random) : List.of();
+        return drawn.isEmpty()
+                ? ranges.random(family, from, to, count, wanted, random, new UncachedRange(family, from, to, mode))
+                : drawn;
+    }
+
+    private final class UncachedRange implements RangeCursor.Source {
+        private final Family family;
+        private final byte[] from;
+        private final byte[] to;
+        private final ReadOptions mode;
+
+        UncachedRange(Family family, byte[] from, byte[] to, ReadOptions mode) {
+            this.family = family;
+            this.from = from;
+            this.to = to;
+            this.mode = mode;
+        }
+
+        @Override
+        public RowCursor open() {
+            return stored.cursor(family, from, to, mode);
+        }
+
+        @Override
+        public void reading(byte[] key, byte[] last, boolean missed) {
+            ahead.reading(family, key, last, missed);
+        }
+    }
+
+    void reading(Family family, byte[] key, byte[] last, boolean missed) {
+        ahead.reading(family, key, last, missed);
+    }
+
+    void requireOpen() {
+        if (database.isClosed()) {
+            throw new StorageException("row store is closed");
+        }
+    }
+
+    void stats(Map<String, Long> stats) {
+        ahead.stats(stats);
+    }
+
+    /** Stops reading ahead. */
+    void close() {
+        ahead.close();
+    }
+}

@@ -1,0 +1,187 @@
+package io.cairn.engine.rows.disk;
+
+import io.cairn.engine.rows.BatchRows;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowRange;
+import io.cairn.engine.rows.buffer.WriteBuffer;
+import io.cairn.engine.rows.cache.CachedRows;
+import io.cairn.engine.rows.cache.CommitListener;
+import io.cairn.engine.rows.cache.KeyFilter;
+import io.cairn.engine.rows.cache.RandomKeys;
+import io.cairn.engine.rows.cache.RangeCache;
+import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.engine.rows.rocks.RocksOptions;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.locks.Lock;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The caches of a store: the row cache, the range cache, the key filter and the key samples. This class sizes them,
+ * keeps them in sync with commits and dropped ranges, and starts the scans that fill them.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class StoreCaches {
+    /** The divisor of the row cache size, or of a smaller heap, that gives the size of the range cache on the heap. */
+    private static final int RANGES_SHARE = 8;
+
+    /** The divisor that gives the size of the key filter in the same way. */
+    private static final int KEYS_SHARE = 16;
+
+    /** A smaller size disables the row cache. */
+    private static final long MIN_CACHE_BYTES = 1 << 10;
+
+    private final RocksDatabase database;
+    private final Lock writing;
+    private final @Nullable CachedRows rows;
+    private final @Nullable RowCache metas;
+    private final @Nullable RowCache elements;
+    private final @Nullable RowCache nodes;
+    private final @Nullable RangeCache ranges;
+    private final KeyFilter keys;
+    private final RandomKeys randomKeys = new RandomKeys();
+
+    /** The caches above, in the order in which they must be notified of a commit. */
+    private final CommitListener[] listeners;
+
+    private final KeyFilterRebuilder keysRebuilder;
+    private final @Nullable CacheRefill refill;
+
+    /** @param writing the lock that every commit holds */
+    StoreCaches(
+            RocksDatabase database,
+            WriteBuffer buffer,
+            StoredRows stored,
+            Path directory,
+            RocksOptions options,
+            Lock writing) {
+        this.database = database;
+        this.writing = writing;
+        long cacheBytes = options.rowCacheBytes() < MIN_CACHE_BYTES ? 0 : options.rowCacheBytes();
+        long heapShareBytes = Math.min(cacheBytes, Runtime.getRuntime().maxMemory());
+        this.rows = cacheBytes > 0 ? CachedRows.open(cacheBytes, options.pool()) : null;
+        this.metas = rows == null ? null : rows.of(RowCache.Kind.METAS);
+        this.elements = rows == null ? null : rows.of(RowCache.Kind.ELEMENTS);
+        this.nodes = rows == null ? null : rows.of(RowCache.Kind.NODES);
+        this.ranges = cacheBytes > 0 ? new RangeCache(heapShareBytes / RANGES_SHARE) : null;
+        this.keys = new KeyFilter(
+                heapShareBytes / KEYS_SHARE, !buffer.hasRows(Family.META) && !database.hasRows(Family.META));
+        Supplier<CacheWarmer> warmers = () -> new CacheWarmer(
+                (family, from, to) -> stored.cursor(family, from, to, ReadOptions.DISK_ONCE),
+                buffer,
+                writing,
+                new WarmupPace(database));
+        this.keysRebuilder = new KeyFilterRebuilder(keys, writing, warmers);
+        this.refill = rows == null ? null : new CacheRefill(database, directory, rows, keys, writing, warmers);
+        this.listeners = Stream.of(randomKeys, keys, metas, elements, nodes, ranges)
+                .filter(Objects::nonNull)
+                .toArray(CommitListener[]::new);
+    }
+
+    /** Returns the row cache, or null if it is disabled. */
+    @Nullable
+    CachedRows rows() {
+        return rows;
+    }
+
+    /** Returns the part of the row cache for a column family, or null if there is none. */
+    @Nullable
+    RowCache of(Family family) {
+        return switch (family) {
+            case META -> metas;
+            case ROWS -> elements;
+            case SCORES -> nodes;
+            case SYSTEM, EXPIRES, VALUES -> null;
+        };
+    }
+
+    /** Returns the range cache, or null if it is disabled. */
+    @Nullable
+    RangeCache ranges() {
+        return ranges;
+    }
+
+    KeyFilter keys() {
+        return keys;
+    }
+
+    RandomKeys randomKeys() {
+        return randomKeys;
+    }
+
+    /** Applies a batch that the write buffer has received. The caller holds the lock of commits. */
+    void committed(BatchRows batch) {
+        for (CommitListener each : listeners) {
+            each.committed(batch);
+        }
+    }
+
+    /** Records that a range is never read again. */
+    void dropped(RowRange range) {
+        RowCache cache = of(range.family());
+        if (cache != null) {
+            cache.ended(range);
+        }
+        if (range.family() == Family.META) {
+            betweenCommits(keys::namespaceDropped);
+        }
+    }
+
+    /** Starts warming the caches in the background, unless that has been started before. */
+    void refill(ToLongFunction<byte[]> versionOfElements) {
+        if (refill != null) {
+            betweenCommits(() -> refill.start(versionOfElements));
+        }
+    }
+
+    /** Does the periodic work that is due: saves the list of hot rows, and rebuilds the key filter. */
+    void maintain(long nowMillis) {
+        if (refill != null) {
+            refill.saveIfDue(nowMillis);
+        }
+        keysRebuilder.startIfOutdated(database.estimatedRows(Family.META), () -> refill != null && refill.isRunning());
+    }
+
+    /** Saves the list of hot rows for the next start. The store must still be open. */
+    void saveHotRows() {
+        if (refill != null) {
+            refill.save();
+        }
+    }
+
+    private void betweenCommits(Runnable task) {
+        writing.lock();
+        try {
+            task.run();
+        } finally {
+            writing.unlock();
+        }
+    }
+
+    void stats(Map<String, Long> stats) {
+        if (rows != null) {
+            rows.stats(stats);
+        }
+        if (ranges != null) {
+            ranges.stats(stats);
+        }
+    }
+
+    /** Waits for the scans in progress, and releases the memory. The store must be closed. */
+    void close() {
+        keysRebuilder.close();
+        if (refill != null) {
+            refill.close();
+        }
+        if (rows != null) {
+            rows.close();
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.cairn.engine.rows.disk;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.GapCursor;
+import io.cairn.engine.rows.Gaps;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.buffer.WriteBuffer;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows as the write buffer and RocksDB hold them, without any cache. The write buffer is read first, because it
+ * releases a memtable only after RocksDB has its rows.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class StoredRows {
+    private final RocksDatabase database;
+    private final WriteBuffer buffer;
+    private final Function<Family, Gaps> gaps;
+
+    /** @param gaps returns the key ranges in which RocksDB has no live rows */
+    StoredRows(RocksDatabase database, WriteBuffer buffer, Function<Family, Gaps> gaps) {
+        this.database = database;
+        this.buffer = buffer;
+        this.gaps = gaps;
+    }
+
+    /** Returns the key's row, or null if it has none. */
+    byte @Nullable [] find(Family family, int hash, int namespace, byte[] key, ReadOptions mode) {
+        byte[] row = buffer.find(family, hash, namespace, key);
+        if (row != null) {
+            return row == RowChanges.DELETED ? null : row;
+        }
+        byte[] flushed = database.get(family, family.fullKey(namespace, key), mode);
+        if (family == Family.META) {
+            buffer.foundInMeta(flushed);
+        }
+        return flushed;
+    }
+
+    /** Opens a cursor over the write buffer and RocksDB. */
+    RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+        return GapCursor.merged(
+                () -> buffer.pin(family),
+                (low, high, isLimited) ->
+                        database.cursor(family, low, high, mode, isLimited ? RocksDatabase.SKIPPED_MAX : 0),
+                gaps.apply(family),
+                from,
+                to,
+                mode.mayWait());
+    }
+}
