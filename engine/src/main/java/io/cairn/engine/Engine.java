@@ -456,7 +456,7 @@ public final class Engine implements Closeable {
         janitor.close();
         applier.close();
         try {
-            if (context.keyspace().hasIntactRows()) {
+            if (context.keyspace().status().hasIntactRows()) {
                 context.keyspace().store().flush();
             }
         } catch (StoreFullException e) {

@@ -316,7 +316,7 @@ final class KeyspaceReplacer {
 
     synchronized boolean renew() throws IOException {
         Keyspace stopped = active.keyspace();
-        if (stopped.failure() == null || !stopped.isRenewable()) {
+        if (stopped.failure() == null || !stopped.status().isRenewable()) {
             return false;
         }
         if (active.generation().isReplacingLog()) {
@@ -327,7 +327,7 @@ final class KeyspaceReplacer {
                     applier.resume();
                 }
             });
-        } else if (stopped.hasIntactRows()) {
+        } else if (stopped.status().hasIntactRows()) {
             active.generation().copyFailedLog(data, options);
             active.exclusively(() -> {
                 if (active.keyspace() == stopped) {

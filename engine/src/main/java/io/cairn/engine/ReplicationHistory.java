@@ -74,7 +74,8 @@ final class ReplicationHistory {
         active.exclusively(() -> {
             String next = options.newId().get();
             context.keyspace()
-                    .identity(
+                    .ids()
+                    .replace(
                             isNew() ? WalIdentity.of(next) : active.identity().continuedAs(next, active.offset()),
                             context.steps());
         });
@@ -96,7 +97,7 @@ final class ReplicationHistory {
             boolean isFullyApplied = applyRest(context.keyspace());
             WalIdentity next = active.identity().continuedAs(options.newId().get(), active.applied());
             if (isFullyApplied) {
-                context.keyspace().identity(next, context.steps());
+                context.keyspace().ids().replace(next, context.steps());
             } else {
                 LostWrites.keepUnapplied(data, context.keyspace());
                 active.cutLog(() -> active.generation().cutAtApplied(data, options, next, context.steps()));
@@ -164,7 +165,7 @@ final class ReplicationHistory {
             Keyspace keyspace = context.keyspace();
             WalIdentity own = keyspace.state().identity();
             if (!own.id().equals(primary.id())) {
-                keyspace.identity(own.followedBy(primary, keyspace.end()), context.steps());
+                keyspace.ids().replace(own.followedBy(primary, keyspace.end()), context.steps());
                 LOG.info(
                         "adopted the primary's replication ID id={} previous={} offset={}",
                         primary.id(),
@@ -180,8 +181,8 @@ final class ReplicationHistory {
             String next = options.newId().get();
             // Two steps are needed because a crash may leave the rows one ID change behind the WAL, and recovery must
             // still find that they share a history.
-            context.keyspace().identity(active.identity().continuedAs(next, active.offset()), context.steps());
-            context.keyspace().identity(WalIdentity.of(next), context.steps());
+            context.keyspace().ids().replace(active.identity().continuedAs(next, active.offset()), context.steps());
+            context.keyspace().ids().replace(WalIdentity.of(next), context.steps());
         });
     }
 }

@@ -50,7 +50,7 @@ final class StorageReopener {
                 backoffNanos = CHECK_NANOS;
             }
             lastReason = null;
-        } else if (keyspace.isRenewable() && sinceTried >= backoffNanos) {
+        } else if (keyspace.status().isRenewable() && sinceTried >= backoffNanos) {
             String reason = attempt();
             if (reason != null && !reason.equals(lastReason)) {
                 LOG.warn("failed to reopen storage; writes are still refused, will retry reason=\"{}\"", reason);

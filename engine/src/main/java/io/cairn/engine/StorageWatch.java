@@ -98,13 +98,13 @@ public final class StorageWatch {
     private synchronized long faultMillis(long backgroundSyncMillis) {
         long now = context.clock().monotonicMillis();
         Keyspace keyspace = context.keyspace();
-        boolean refuses = context.writeError() != null && !keyspace.isFrozen(); // a repair makes progress
+        boolean refuses = context.writeError() != null && !keyspace.status().isFrozen(); // a repair makes progress
         RowStore store = keyspace.store();
         long flushSteps = store instanceof DiskStore disk ? disk.flushSteps() : 0;
         long longest = Math.max(
                 admissions.stalledMillis(refuses, 0, now),
                 flushes.stalledMillis(store.isBehind(), context.changeCount() + flushSteps, now));
-        longest = Math.max(longest, appends.stalledMillis(keyspace.hasPendingAppend(), keyspace.end(), now));
+        longest = Math.max(longest, appends.stalledMillis(keyspace.appender().hasPendingAppend(), keyspace.end(), now));
         ReadPool pool = keyspace.readPool();
         longest = Math.max(longest, pool == null ? 0 : pool.reads().faults().millis());
         long synced = calls.syncs();

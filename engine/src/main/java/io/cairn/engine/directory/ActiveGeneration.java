@@ -127,7 +127,7 @@ public final class ActiveGeneration {
             isCurrentInDoubt = false;
         } catch (IOException | StorageException e) {
             cause.addSuppressed(e);
-            keyspace().stopWrites("CURRENT could not be restored", cause);
+            keyspace().status().stopWrites("CURRENT could not be restored", cause);
         }
     }
 
@@ -202,7 +202,7 @@ public final class ActiveGeneration {
         generation = cut;
         context.keyspace(cut.keyspace());
         if (cut != before) {
-            cut.keyspace().restored(identity()); // after the switch, so that a failure leaves an open WAL
+            cut.keyspace().ids().restored(identity()); // after the switch, so that a failure leaves an open WAL
         }
     }
 

@@ -5,6 +5,7 @@ import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.entry.KeyAccess;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
@@ -68,7 +69,7 @@ public final class Checkpoint implements Closeable {
         Pin pin = keyspace.wal() instanceof Wal wal ? wal.pin(keyspace.state().offset()) : null;
         try {
             RowView view = keyspace.store().checkpoint(path, guard);
-            AppliedState state = Keyspace.readState(view, databases);
+            AppliedState state = StateRows.read(view, databases);
             if (state == null) {
                 view.close();
                 throw new IllegalStateException("checkpoint has no applied state");

@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.DialectUsage;
 import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.keyspace.state.TypeUsage;
@@ -155,7 +156,7 @@ public final class Generation implements Closeable {
         RowStore store = openStore(data, options, name);
         @Nullable Wal wal = null;
         try {
-            AppliedState state = Keyspace.readState(store, options.databases());
+            AppliedState state = StateRows.read(store, options.databases());
             if (state == null) {
                 throw noState(data, name);
             }
@@ -173,7 +174,7 @@ public final class Generation implements Closeable {
                 wal = continueLostLog(data, options, name, wal, state);
             }
             Keyspace keyspace = new Keyspace(store, wal, state);
-            keyspace.restored(wal.identity());
+            keyspace.ids().restored(wal.identity());
             if (!options.memory()) {
                 return running(data, options, name, keyspace, null);
             }
@@ -235,7 +236,7 @@ public final class Generation implements Closeable {
         }
         Wal wal = Wal.require(keyspace.wal());
         try (RowView frozen = keyspace.store().checkpoint(Path.of(""))) {
-            AppliedState state = Keyspace.readState(frozen, databases);
+            AppliedState state = StateRows.read(frozen, databases);
             if (state == null) {
                 throw new IllegalStateException("checkpoint has no applied state");
             }
@@ -274,7 +275,7 @@ public final class Generation implements Closeable {
     public static void examine(DataDirectory data, EngineOptions options, String name) throws IOException {
         requirePart(data, data.store(name)); // RocksDB would create a missing store
         try (RowView rows = RocksRowStore.openReadOnly(data.store(name), options.rocks())) {
-            AppliedState state = Keyspace.readState(rows, options.databases());
+            AppliedState state = StateRows.read(rows, options.databases());
             if (state != null) {
                 requireFit(data, options, name, data.store(name), state);
                 requireMode(data, options, state);
@@ -295,7 +296,7 @@ public final class Generation implements Closeable {
         examine(data, options, name);
         try (RowStore rows = RocksRowStore.open(
                 data.store(name), options.rocks(), options.wal().bootId().get())) {
-            AppliedState state = Keyspace.readState(rows, options.databases());
+            AppliedState state = StateRows.read(rows, options.databases());
             if (state == null) {
                 throw noState(data, name);
             }
@@ -514,7 +515,7 @@ public final class Generation implements Closeable {
     void cutFailed(Throwable cause) {
         RollbackPoints points = rollbackPoints;
         if (isReplacingLog) {
-            keyspace.walClosed(cause);
+            keyspace.status().walClosed(cause);
         } else if (points != null) {
             points.reopen();
         }

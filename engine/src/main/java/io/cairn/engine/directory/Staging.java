@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.DialectHistory;
 import io.cairn.engine.keyspace.state.DialectUsage;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.rows.KeyUsage;
@@ -171,7 +172,7 @@ public final class Staging implements Closeable {
             return null;
         }
         try (RowView rows = RocksRowStore.openReadOnly(rowsDirectory(), options.rocks())) {
-            return Keyspace.readState(rows, options.databases());
+            return StateRows.read(rows, options.databases());
         }
     }
 
@@ -372,7 +373,7 @@ public final class Staging implements Closeable {
     }
 
     private AppliedState readState(RowStore rows) throws IOException {
-        AppliedState stored = Keyspace.readState(rows, options.databases());
+        AppliedState stored = StateRows.read(rows, options.databases());
         if (stored == null) {
             throw new IOException(
                     "the files in " + rowsDirectory() + " have no applied state: they are not a Cairn data store");

@@ -5,7 +5,7 @@ import io.cairn.engine.directory.Generation;
 import io.cairn.engine.directory.ImageView;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Divergence;
-import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
@@ -155,7 +155,7 @@ public final class DirectoryCheck {
 
     private static AppliedState readState(RowView rows) {
         try {
-            AppliedState state = Keyspace.readState(rows, AppliedState.MAX_DATABASES);
+            AppliedState state = StateRows.read(rows, AppliedState.MAX_DATABASES);
             if (state == null) {
                 throw new CorruptStoreException("the applied state is missing");
             }

@@ -5,7 +5,7 @@ import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.ImageView;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.state.AppliedState;
-import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.JoinedCursor;
 import io.cairn.engine.rows.ReadOptions;
@@ -99,7 +99,7 @@ public final class StoppedDirectory {
     }
 
     private static @Nullable AppliedState state(@Nullable RowView rows) {
-        return rows == null ? null : Keyspace.readState(rows, AppliedState.MAX_DATABASES);
+        return rows == null ? null : StateRows.read(rows, AppliedState.MAX_DATABASES);
     }
 
     private static long offset(@Nullable RowView rows) {

@@ -101,7 +101,7 @@ public final class Collector {
             return false;
         }
         List<byte[]> versions = marks(keyspace, SystemRows.TRASHED_VERSION, MARKS_PER_RUN);
-        versions.removeIf(mark -> !keyspace.isGarbage(version(mark)));
+        versions.removeIf(mark -> !keyspace.earlyVersions().isGarbage(version(mark)));
         settle(keyspace, versions); // a version may have become garbage since it was listed
         marksFound = versions.size();
         int done = 0;

@@ -214,7 +214,7 @@ final class ScrubbedFiles {
             return;
         }
         long from = wal.intactFrom();
-        if (from > rolledFrom && keyspace.rollCorruptWal()) {
+        if (from > rolledFrom && keyspace.appender().rollCorruptWal()) {
             rolledFrom = from;
             unneededTo = wal.end();
             wal.sync();

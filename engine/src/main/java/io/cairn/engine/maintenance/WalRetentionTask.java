@@ -79,7 +79,7 @@ final class WalRetentionTask {
         boolean isWalLong =
                 keyspace.state().offset() - keyspace.durableOffset() > (isLongAgo ? Math.min(EARLY_BYTES, max) : max);
         boolean isFlushing = keyspace.store() instanceof DiskStore disk && disk.isFlushing();
-        return (isWalLong && !isFlushing) || !keyspace.isIdentityDurable();
+        return (isWalLong && !isFlushing) || !keyspace.ids().isDurable();
     }
 
     private void retain(Keyspace keyspace, Wal wal) throws IOException {

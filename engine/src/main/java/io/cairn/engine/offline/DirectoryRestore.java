@@ -286,7 +286,7 @@ public final class DirectoryRestore implements Closeable {
         AppliedState state = keyspace.state();
         WalIdentity own = WalIdentity.of(options.newId().get());
         keyspace.setPosition(Math.max(1, state.offset()), -1); // offset 0 always denotes the empty keyspace
-        keyspace.identity(own);
+        keyspace.ids().replace(own);
         keyspace.flush();
         staging.publish();
         return state.allKeys();
@@ -301,7 +301,7 @@ public final class DirectoryRestore implements Closeable {
     public long finishAsReplica(WalIdentity history) throws IOException {
         collect();
         Keyspace keyspace = context.keyspace();
-        keyspace.identity(history);
+        keyspace.ids().replace(history);
         keyspace.flush();
         staging.publishAsStandby();
         return keyspace.state().allKeys();

@@ -71,7 +71,7 @@ public final class ReplicaWalWriter {
             Keyspace keyspace = current();
             long from = keyspace.end();
             long millis = context.clock().wallMillis();
-            log(keyspace, () -> keyspace.receive(units, newestType, dbAfter, millis));
+            log(keyspace, () -> keyspace.appender().receive(units, newestType, dbAfter, millis));
             unapplied = copy == null ? null : new Applier.Appended(keyspace, from, copy, millis);
         });
         logged.run();
@@ -102,7 +102,7 @@ public final class ReplicaWalWriter {
         context.shared(() -> {
             Keyspace keyspace = keyspaceForParts();
             partsOf = keyspace;
-            keyspace.receivePart(part, minRemaining);
+            keyspace.appender().receivePart(part, minRemaining);
         });
     }
 
@@ -111,7 +111,7 @@ public final class ReplicaWalWriter {
         context.shared(() -> {
             Keyspace keyspace = keyspaceForParts();
             long millis = context.clock().wallMillis();
-            log(keyspace, () -> keyspace.completeParts(newestType, dbAfter, millis));
+            log(keyspace, () -> keyspace.appender().completeParts(newestType, dbAfter, millis));
         });
         partsOf = null;
         logged.run();
@@ -126,7 +126,7 @@ public final class ReplicaWalWriter {
         partsOf = null;
         if (keyspace != null && keyspace == context.keyspace()) {
             try {
-                keyspace.dropParts();
+                keyspace.appender().dropParts();
             } catch (StorageException e) {
                 LOG.warn("failed to truncate a partial record; the WAL will truncate it before the next append", e);
             }

@@ -11,7 +11,7 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.DialectHistory;
-import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.offline.DirectoryLoad;
 import io.cairn.engine.replay.CommandApplier;
@@ -67,7 +67,7 @@ public final class Salvage implements InitialData {
 
     private Salvage(RowView rows, int databases, Path wal, DialectHistory dialects, CommandExecutor executor)
             throws IOException {
-        AppliedState stored = Keyspace.readSalvagedState(rows, databases);
+        AppliedState stored = StateRows.readSalvaged(rows, databases);
         if (stored == null) {
             throw new IOException("the rows beside " + wal + " have no applied state");
         }

@@ -11,6 +11,7 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.NewRows;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
@@ -68,7 +69,7 @@ class NewRowsTest {
 
         Running(Path directory) {
             store = RocksRowStore.open(directory, RocksOptions.small());
-            AppliedState state = Keyspace.readState(store, DATABASES);
+            AppliedState state = StateRows.read(store, DATABASES);
             if (state == null) {
                 state = AppliedState.empty(WalIdentity.of("f".repeat(40)), DATABASES, 0, -1);
                 RowBatch first = store.newBatch();
@@ -215,8 +216,10 @@ class NewRowsTest {
         try (Keyspace keyspace = new Keyspace(store, null, state)) {
             assertEquals(
                     List.of(false, true, false, true, false),
-                    Stream.of(2L, 3L, 4L, 5L, 6L).map(keyspace::isGarbage).toList());
-            AppliedState stored = Keyspace.readState(store, DATABASES);
+                    Stream.of(2L, 3L, 4L, 5L, 6L)
+                            .map(keyspace.earlyVersions()::isGarbage)
+                            .toList());
+            AppliedState stored = StateRows.read(store, DATABASES);
             assertTrue(stored != null && stored.versions() == 5);
         }
     }

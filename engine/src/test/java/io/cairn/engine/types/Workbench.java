@@ -9,6 +9,7 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
@@ -60,7 +61,7 @@ public final class Workbench implements AutoCloseable {
 
     /** The keys of a store, which may be new. */
     public static Keyspace keyspace(RowStore store) {
-        AppliedState state = Keyspace.readState(store, DATABASES);
+        AppliedState state = StateRows.read(store, DATABASES);
         if (state == null) {
             state = AppliedState.empty(WalIdentity.of("f".repeat(40)), DATABASES, 0, -1);
             RowBatch first = store.newBatch();

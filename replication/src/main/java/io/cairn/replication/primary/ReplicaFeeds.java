@@ -682,7 +682,8 @@ public final class ReplicaFeeds {
 
     private void ping(long now, long periodMillis) {
         // After a failed append, a ping shows whether the fault lasts, also if no client writes.
-        boolean isDue = now - pingedMillis >= periodMillis || engine.keyspace().hasFailedAppend();
+        boolean isDue = now - pingedMillis >= periodMillis
+                || engine.keyspace().appender().hasFailedAppend();
         if (isDue && !engine.isReplica() && !quiet && !feeds.isEmpty()) {
             pingedMillis = now;
             log(PING);

@@ -203,7 +203,7 @@ public final class EngineContext {
     /** Returns why writes are refused, or why the last one was, as an error reply or null. For metrics. */
     public @Nullable String refusal() {
         String reason = writeError;
-        return reason == null ? keyspace().refusal() : reason;
+        return reason == null ? keyspace().status().refusal() : reason;
     }
 
     /**

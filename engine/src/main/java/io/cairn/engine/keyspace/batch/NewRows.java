@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.batch;
 
+import io.cairn.engine.keyspace.state.EarlyVersions;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.LiveSize;
 import io.cairn.engine.keyspace.state.RowSizes;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Each row is put once under {@link #newVersion} and is readable after {@link #finish}.
  *
  * <p>Ingested rows exist whether or not the batch commits. Their version is therefore marked as garbage from the start,
- * and the commit removes the mark. {@link Keyspace#isGarbage} keeps the collector away from versions that are still
+ * and the commit removes the mark. {@link EarlyVersions#isGarbage} keeps the collector away from versions that are still
  * being built.
  *
  * <p>A crash may lose the mark but not the files, so at startup every version with rows that the applied state does not
@@ -55,16 +56,16 @@ public final class NewRows implements AutoCloseable {
 
     private long newEarlyVersion() {
         Keyspace keyspace = batch.current();
-        long version = keyspace.newEarlyVersion();
+        long version = keyspace.earlyVersions().allocate();
         batch.whenEnded(new Outcome() {
             @Override
             public void committed(long offset) {
-                keyspace.ended(version);
+                keyspace.earlyVersions().ended(version);
             }
 
             @Override
             public void failed(StorageException failure) {
-                keyspace.ended(version);
+                keyspace.earlyVersions().ended(version);
             }
         });
         return batch.trash.allocatedEarly(version, ingested);

@@ -16,6 +16,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
@@ -400,7 +401,7 @@ class CommandBatchTest {
         set(2, "b", row("v", NOW + 5));
         batch.commit();
         batch.exclusively(NOW, () -> batch.whole().flush(1));
-        AppliedState read = Objects.requireNonNull(Keyspace.readState(store, 4));
+        AppliedState read = Objects.requireNonNull(StateRows.read(store, 4));
         assertEquals(keyspace.end(), read.offset());
         assertEquals(2, read.streamDb());
         assertEquals(1, read.keys(0));

@@ -9,7 +9,7 @@ import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.AppliedState;
-import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
@@ -300,7 +300,7 @@ class CheckIT {
 
     private void change(Consumer<Rows> change) {
         try (RowStore store = RocksRowStore.open(data.resolve("gen-000001/store"), RocksOptions.small())) {
-            Rows rows = new Rows(store, Objects.requireNonNull(Keyspace.readState(store, 16)), store.newBatch());
+            Rows rows = new Rows(store, Objects.requireNonNull(StateRows.read(store, 16)), store.newBatch());
             change.accept(rows);
             store.write(rows.batch);
             store.flush();

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.inspect.CheckReport;
 import io.cairn.engine.inspect.DirectoryCheck;
 import io.cairn.engine.inspect.Finding;
-import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.platform.BootId;
@@ -208,7 +208,7 @@ class FormerVersionIT {
         try (RocksRowStore rows = RocksRowStore.open(store, RocksOptions.small())) {
             assertEquals(
                     report.walEnd(),
-                    Objects.requireNonNull(Keyspace.readState(rows, 300)).offset());
+                    Objects.requireNonNull(StateRows.read(rows, 300)).offset());
         }
     }
 

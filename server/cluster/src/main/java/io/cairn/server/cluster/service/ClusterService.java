@@ -456,7 +456,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     @Override
     public boolean isWaiting() {
         return pause.isOn()
-                || engine.keyspace().isFrozen()
+                || engine.keyspace().status().isFrozen()
                 || replication.get().isFetchAdvancing()
                 || !loops.areResponsive();
     }

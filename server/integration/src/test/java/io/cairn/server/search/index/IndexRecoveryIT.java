@@ -79,7 +79,7 @@ final class IndexRecoveryIT {
         Node node = add(Program.IN_PROCESS).start();
         Docs docs = new Docs(node::port).write(0, 10, "red").create().awaitIndexed();
         docs.write(0, 3, "blue");
-        node.server().context().keyspace().stopWrites("a test", new IOException("injected"));
+        node.server().context().keyspace().status().stopWrites("a test", new IOException("injected"));
         docs.assertCount(7, "red");
         Await.await(
                 "writes resume",
