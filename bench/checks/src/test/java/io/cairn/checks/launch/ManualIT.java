@@ -41,14 +41,16 @@ class ManualIT {
             "backup.md",
             "cluster.md",
             "corruption.md",
+            "disk-space.md",
             "failover.md",
-            "install.md",
+            "memory.md",
             "migration.md",
             "monitoring.md",
             "operations.md",
             "replication.md",
             "security.md",
-            "sentinel.md");
+            "sentinel.md",
+            "upgrade.md");
     private static final Set<String> WITH_DIAGRAMS_ONLY = Set.of("architecture.md", "formats.md", "internals.md");
     private static final String REDIS = "redis-server --dir /var/lib/redis";
 
@@ -96,7 +98,7 @@ class ManualIT {
         awaitText("PONG", () -> examples.run("redis-cli -p " + primaryPort + " ping || true"));
     }
 
-    /** The page starts the first of three nodes, and the other two start from the same file. */
+    /** The page starts the first of three nodes, and the other two start from the same file. Two more pages use them. */
     @Test
     void operations() throws IOException {
         examples.substitute("/etc/cairn/cairn.conf", "cairn.conf");
@@ -120,6 +122,8 @@ class ManualIT {
                 "-p 6390 get",
                 () -> awaitText("north ridge", () -> examples.run("redis-cli -p 6390 get trail:1 || true")));
         examples.runPage("docs/operations.md");
+        examples.runPage("docs/memory.md");
+        examples.runPage("docs/disk-space.md");
     }
 
     @Test
@@ -169,14 +173,14 @@ class ManualIT {
     }
 
     @Test
-    void install() throws IOException {
+    void upgrade() throws IOException {
         Files.writeString(directory.resolve("primary.conf"), "dir var/lib\n");
         examples.run("cairn server primary.conf");
         examples.run("cairn server --port 6380 --dir /var/tmp/replica --replicaof 127.0.0.1 6379");
         examples.substitute("-h PRIMARY", "-p 6379");
         examples.substitute("-h REPLICA", "-p 6380");
         examples.before("failover", () -> awaitOnlineReplica(6379));
-        examples.runPage("docs/install.md");
+        examples.runPage("docs/upgrade.md");
         String rewritten = Files.readString(directory.resolve("primary.conf"));
         assertTrue(rewritten.contains("replicaof"), rewritten);
     }
