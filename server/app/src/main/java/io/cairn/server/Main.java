@@ -40,10 +40,10 @@ public final class Main {
                    cairn-server -h | --help
 
             Examples:
-                   cairn-server                         listens on port 6379, keeps its data in the current directory
+                   cairn-server --bind 127.0.0.1        listens on port 6379, keeps its data in the current directory
                    cairn-server cairn.conf --port 7777  with a file, and a directive that overrides it
-                   cairn-server --dir /data --appendfsync always
-                   cairn-server --engine memory --wal no
+                   cairn-server --bind 127.0.0.1 --dir /data --appendfsync always
+                   cairn-server --bind 127.0.0.1 --engine memory --wal no
 
             The directives are those of redis.conf, and some more: see conf/cairn.conf.""";
 

@@ -34,7 +34,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "cairn",
         description = "Runs and operates Cairn, a Redis-compatible server that keeps its data on disk.")
-@Examples({"cairn server --port 6379 --dir /var/tmp/cairn", "cairn status", "cairn backup restore --help"})
+@Examples({"cairn server --bind 127.0.0.1 --dir /var/tmp/cairn", "cairn status", "cairn backup restore --help"})
 public final class Cairn {
     private Cairn() {}
 

@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
         },
         exitCodeList = {"0:Shut down on request", "1:Failed to start, to run or to shut down cleanly"})
 @Examples({
-    "cairn server --port 6379 --dir /var/tmp/cairn",
+    "cairn server --bind 127.0.0.1 --dir /var/tmp/cairn",
     "# With a file, and a directive that overrides it",
     "cairn server cairn.conf --appendfsync always"
 })
