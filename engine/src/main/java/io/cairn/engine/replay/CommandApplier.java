@@ -107,12 +107,11 @@ public final class CommandApplier {
     private final RowPrefetcher unitPrefetcher;
     private final RequestDecoder decoder = RequestDecoder.ofStream();
     private final List<Queued> unit = new ArrayList<>();
+    private final StreamState stream;
 
     private LongFunction<JsonDialect> dialects;
     private @Nullable CommandPrefetcher prefetcher;
-    private int db;
     private int appliedDb;
-    private boolean inMulti;
     private long decoded; // position after the last decoded byte
     private long applied; // position after the last executed unit
     private long committed;
@@ -130,8 +129,8 @@ public final class CommandApplier {
         this.control = control;
         this.mayBlock = batch.mayWaitForDisk();
         this.unitPrefetcher = new RowPrefetcher(batch.context());
-        this.db = Math.max(db, 0);
-        this.appliedDb = this.db;
+        this.stream = new StreamState(Math.max(db, 0));
+        this.appliedDb = stream.db();
         this.decoded = position;
         this.applied = position;
         this.committed = position;
@@ -156,7 +155,7 @@ public final class CommandApplier {
 
     /** Returns the database that the stream has selected. */
     public int db() {
-        return db;
+        return stream.db();
     }
 
     /** Returns the position up to which everything is committed. */
@@ -207,24 +206,21 @@ public final class CommandApplier {
      */
     public void take(byte[][] args, long end, long nowMillis) {
         String checkId = null;
-        switch (ControlCommand.of(args)) {
-            case SELECT -> db = ControlCommand.database(args);
-            case MULTI -> inMulti = true;
-            case EXEC -> inMulti = false;
-            case NONE -> {}
-            case PING -> checkId = inMulti ? null : CheckMarker.id(args);
+        switch (stream.advance(args)) {
+            case SELECT, MULTI, EXEC, NONE -> {}
+            case PING -> checkId = stream.isWithinUnit() ? null : CheckMarker.id(args);
             case REPLCONF -> {
-                if (!inMulti) {
-                    unit.add(new Queued(db, args));
+                if (!stream.isWithinUnit()) {
+                    unit.add(new Queued(stream.db(), args));
                 }
             }
             case OTHER -> queue(args);
         }
-        if (prefetcher != null && prefetcher.advance(end, db)) {
+        if (prefetcher != null && prefetcher.advance(end, stream.db())) {
             commit(nowMillis); // clients may be waiting for the locks of the batch
             prefetcher.await(end);
         }
-        if (!inMulti) {
+        if (!stream.isWithinUnit()) {
             if (checkId != null) {
                 requireMayBlock(nowMillis);
             }
@@ -248,7 +244,7 @@ public final class CommandApplier {
         for (byte[] arg : args) {
             unitBytes += ARGUMENT_BYTES + arg.length;
         }
-        unit.add(new Queued(db, args));
+        unit.add(new Queued(stream.db(), args));
     }
 
     /** Returns the heap that the current unit may still use. A primary must replay whatever it has accepted. */
@@ -263,7 +259,7 @@ public final class CommandApplier {
 
     /** Returns whether a transaction has started and not yet ended. */
     public boolean isWithinUnit() {
-        return inMulti;
+        return stream.isWithinUnit();
     }
 
     /** Commits the units executed so far. */
@@ -295,7 +291,7 @@ public final class CommandApplier {
             run(end, nowMillis);
         }
         applied = end;
-        appliedDb = db;
+        appliedDb = stream.db();
         units++;
     }
 
@@ -416,7 +412,7 @@ public final class CommandApplier {
             batch.release(before);
         }
         batch.endUnit();
-        batch.replayed(end, db); // per unit, so that any commit of the batch includes the offset
+        batch.replayed(end, stream.db()); // per unit, so that any commit of the batch includes the offset
     }
 
     /** Loads the rows of the unit's next commands after one had to read from disk. Returns the index after them. */

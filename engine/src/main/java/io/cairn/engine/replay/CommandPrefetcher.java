@@ -47,7 +47,7 @@ public final class CommandPrefetcher {
     private final AtomicLong creditNanos = new AtomicLong();
     private long creditedNanos = -1; // the part of this thread's read time that has been credited; -1 before first use
     private long windowEnd;
-    private int windowDb; // selected at windowEnd
+    private StreamState windowState = new StreamState(0); // at windowEnd
     private long exhaustedEnd; // the end of the last buffer in which no further command could be decoded
 
     /**
@@ -103,7 +103,7 @@ public final class CommandPrefetcher {
         long bufferEnd = position + buffered.remaining();
         if (windowEnd <= position) {
             windowEnd = position;
-            windowDb = db;
+            windowState = new StreamState(db);
         }
         if (bufferEnd == exhaustedEnd || bufferEnd <= windowEnd) {
             return;
@@ -126,12 +126,9 @@ public final class CommandPrefetcher {
     }
 
     private void add(byte[][] args, long end) {
-        ControlCommand control = ControlCommand.of(args);
-        if (control == ControlCommand.SELECT) {
-            windowDb = ControlCommand.database(args);
-        } else if (control == ControlCommand.OTHER) {
+        if (windowState.advance(args) == ControlCommand.OTHER) {
             creditNanos.addAndGet(-DRY_RUN_NANOS);
-            DryRun run = executor.dryRun(windowDb, args);
+            DryRun run = executor.dryRun(windowState.db(), args);
             if (run != null) {
                 window.add(new Started(end, prefetcher.start(() -> load(run))));
             }

@@ -9,7 +9,7 @@ import io.cairn.engine.resp.ProtocolException;
  *
  * <p><i>Immutable.</i>
  */
-enum ControlCommand {
+public enum ControlCommand {
     /** Selects the database for the following commands. */
     SELECT("select"),
     /** Begins a transaction. */
@@ -26,7 +26,7 @@ enum ControlCommand {
     OTHER("");
 
     /** The length of the longest command name. */
-    static final int LONGEST = 8;
+    private static final int LONGEST = 8;
 
     private static final int MAX_DIGITS = 10;
 
@@ -36,9 +36,16 @@ enum ControlCommand {
         this.word = word;
     }
 
-    /** Classifies the first {@code length} bytes of {@code name}, ignoring case. */
-    static ControlCommand of(byte[] name, int length) {
-        return switch (length) {
+    /** Classifies a command by its name, ignoring case. A {@link SlotControlRecord} changes data, although it is a PING. */
+    static ControlCommand of(byte[][] args) {
+        if (args.length == 0) {
+            return NONE;
+        }
+        return SlotControlRecord.isOne(args) ? OTHER : named(args[0]);
+    }
+
+    private static ControlCommand named(byte[] name) {
+        return switch (name.length) {
             case 0 -> NONE;
             case 4 -> is(name, PING) ? PING : is(name, EXEC) ? EXEC : OTHER;
             case 5 -> is(name, MULTI) ? MULTI : OTHER;
@@ -48,19 +55,12 @@ enum ControlCommand {
         };
     }
 
-    static ControlCommand of(byte[][] args) {
-        if (args.length == 0) {
-            return NONE;
-        }
-        return SlotControlRecord.isOne(args) ? OTHER : of(args[0], args[0].length);
-    }
-
     private static boolean is(byte[] name, ControlCommand verb) {
         return is(name, verb.word);
     }
 
     /** Returns whether {@code bytes} starts with the given word, ignoring case. */
-    static boolean is(byte[] bytes, String lowerCase) {
+    private static boolean is(byte[] bytes, String lowerCase) {
         for (int i = 0; i < lowerCase.length(); i++) {
             if ((bytes[i] | 0x20) != lowerCase.charAt(i)) {
                 return false;

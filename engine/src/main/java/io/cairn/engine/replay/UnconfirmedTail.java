@@ -77,13 +77,12 @@ public final class UnconfirmedTail implements CommittedOffset.Tail {
     /** Returns the last committed offset that is recorded after {@code from}, and collects the writes after it. */
     private long read(Keyspace keyspace, Wal wal, long from, Queue<Write> writes) throws IOException {
         long committed = 0;
-        int db = Math.max(0, wal.streamDbAt(from));
+        StreamState stream = new StreamState(Math.max(0, wal.streamDbAt(from)));
         try (WalCommands commands = WalCommands.of(wal.reader(from))) {
             for (byte[][] args = commands.next(); args != null; args = commands.next()) {
-                switch (ControlCommand.of(args)) {
-                    case SELECT -> db = ControlCommand.database(args);
+                switch (stream.advance(args)) {
                     case PING -> committed = Math.max(committed, offsetIn(args, commands.position()));
-                    case OTHER -> collect(keyspace, db, args, commands.position(), writes);
+                    case OTHER -> collect(keyspace, stream.db(), args, commands.position(), writes);
                     default -> {}
                 }
                 while (!writes.isEmpty() && writes.element().end() <= committed) {

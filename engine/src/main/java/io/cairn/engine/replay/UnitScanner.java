@@ -20,8 +20,7 @@ public final class UnitScanner {
 
     private final RequestDecoder decoder = RequestDecoder.ofStream(WORD_BYTES, UnitScanner::keptBytes);
     private final boolean stopsAtMessages;
-    private boolean inMulti;
-    private int db;
+    private final StreamState stream;
     private int unitDb;
     private int unitEnd;
     private ValueType unitType = ValueType.BASELINE;
@@ -32,7 +31,7 @@ public final class UnitScanner {
     /** @param stopsAtMessages whether a scan stops {@linkplain #isAtMessage at a message} instead of rejecting it */
     public UnitScanner(int db, boolean stopsAtMessages) {
         this.stopsAtMessages = stopsAtMessages;
-        this.db = db;
+        this.stream = new StreamState(db);
         this.unitDb = db;
     }
 
@@ -51,20 +50,14 @@ public final class UnitScanner {
     public void scan(ByteBuffer buffer) {
         unitEnd = -1;
         for (byte[][] args = next(buffer); args != null; args = next(buffer)) {
-            switch (args.length == 0 ? ControlCommand.NONE : ControlCommand.of(args[0], args[0].length)) {
-                case MULTI -> inMulti = true;
-                case EXEC -> inMulti = false;
-                case SELECT -> db = ControlCommand.database(args);
-                case OTHER -> {
-                    ValueType type = ValueType.requiredBy(args);
-                    unitType = unitType.max(type);
-                    isUnitAmbiguous |= type == ValueType.JSON && JsonDialect.mayAffect(args);
-                }
-                case PING, REPLCONF, NONE -> {}
+            if (stream.advance(args) == ControlCommand.OTHER) {
+                ValueType type = ValueType.requiredBy(args);
+                unitType = unitType.max(type);
+                isUnitAmbiguous |= type == ValueType.JSON && JsonDialect.mayAffect(args);
             }
-            if (!inMulti) {
+            if (!stream.isWithinUnit()) {
                 unitEnd = buffer.position();
-                unitDb = db;
+                unitDb = stream.db();
                 completedType = completedType.max(unitType);
                 unitType = ValueType.BASELINE;
                 isCompletedAmbiguous |= isUnitAmbiguous;
@@ -83,7 +76,7 @@ public final class UnitScanner {
      */
     public boolean isAtMessage(ByteBuffer buffer) {
         return stopsAtMessages
-                && !inMulti
+                && !stream.isWithinUnit()
                 && !decoder.isWithinRequest()
                 && buffer.hasRemaining()
                 && buffer.get(buffer.position()) == '+';

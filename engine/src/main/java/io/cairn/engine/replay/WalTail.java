@@ -32,34 +32,26 @@ public record WalTail(long position, int db, long unchangedTo) {
      */
     public static WalTail read(Wal wal, long position, Changes changes) throws IOException {
         long reached = wal.boundaryBefore(position);
-        int db = wal.streamDbAt(reached);
-        int dbReached = db;
-        boolean inMulti = false;
+        StreamState stream = new StreamState(wal.streamDbAt(reached));
+        int dbReached = stream.db();
         boolean isChanged = false;
         long unchangedTo = -1;
         long unitStart = reached;
         List<Change> unit = new ArrayList<>();
         try (WalCommands commands = WalCommands.of(wal.reader(reached))) {
             for (byte[][] args = commands.next(); args != null; args = commands.next()) {
-                ControlCommand verb = ControlCommand.of(args);
-                switch (verb) {
-                    case SELECT -> db = ControlCommand.database(args);
-                    case MULTI -> inMulti = true;
-                    case EXEC -> inMulti = false;
-                    case NONE, PING, REPLCONF -> {}
-                    case OTHER -> {
-                        isChanged |= !ControlCommand.isMessage(args);
-                        if (!ControlCommand.isMessage(args) && !ControlCommand.isClusterInternal(args)) {
-                            unit.add(new Change(db, args));
-                        }
+                if (stream.advance(args) == ControlCommand.OTHER && !ControlCommand.isMessage(args)) {
+                    isChanged = true;
+                    if (!ControlCommand.isClusterInternal(args)) {
+                        unit.add(new Change(stream.db(), args));
                     }
                 }
-                if (inMulti) {
+                if (stream.isWithinUnit()) {
                     continue;
                 }
                 if (commands.position() <= position) {
                     reached = commands.position();
-                    dbReached = db;
+                    dbReached = stream.db();
                 } else if (isChanged) {
                     unchangedTo = unchangedTo < 0 ? unitStart : unchangedTo;
                     if (!unit.isEmpty()) {

@@ -1,5 +1,8 @@
 package io.cairn.server.backup.restore;
 
+import io.cairn.engine.keyspace.batch.SlotControlRecord;
+import io.cairn.engine.replay.ControlCommand;
+import io.cairn.engine.replay.StreamState;
 import io.cairn.engine.replay.WalCommands;
 import io.cairn.server.backup.archive.LogPart;
 import io.cairn.server.backup.archive.Timeline;
@@ -7,8 +10,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,19 +42,18 @@ final class Units implements AutoCloseable {
     /** A unit that was found, and the offset before it. */
     record Occurrence(long start, LoggedUnit unit) {}
 
-    private static final Set<String> CONTROL_COMMANDS = Set.of("", "select", "ping", "replconf", "multi", "exec");
-
     private final ArchivedLog log;
     private final WalCommands commands;
     private final List<byte[][]> unit = new ArrayList<>(); // with MULTI and EXEC
-    private int db;
+    private final StreamState stream;
+    private boolean isOfClients;
     private long start; // the offset before the unit
 
     /** Reads a part up to an offset. Every part starts with a unit. */
     Units(LogPart part, long to) {
         this.log = new ArchivedLog(List.of(part), part.from(), to);
         this.commands = new WalCommands(log);
-        this.db = Math.max(0, part.streamDb());
+        this.stream = new StreamState(Math.max(0, part.streamDb()));
         this.start = part.from();
     }
 
@@ -61,15 +61,11 @@ final class Units implements AutoCloseable {
     boolean next() throws IOException {
         unit.clear();
         start = commands.position();
-        boolean isInMulti = false;
+        isOfClients = false;
         for (byte[][] args = commands.next(); args != null; args = commands.next()) {
-            String name = name(args);
             unit.add(args);
-            isInMulti = name.equals("multi") || (isInMulti && !name.equals("exec"));
-            if (name.equals("select") && args.length == 2) {
-                db = Integer.parseInt(new String(args[1], StandardCharsets.ISO_8859_1));
-            }
-            if (!isInMulti) {
+            isOfClients |= stream.advance(args) == ControlCommand.OTHER && !SlotControlRecord.isOne(args);
+            if (!stream.isWithinUnit()) {
                 return true;
             }
         }
@@ -83,15 +79,11 @@ final class Units implements AutoCloseable {
 
     /** Whether it changes data or publishes a message. */
     boolean isOfClients() {
-        return !unit.stream().map(Units::name).allMatch(CONTROL_COMMANDS::contains);
-    }
-
-    private static String name(byte[][] args) {
-        return args.length == 0 ? "" : new String(args[0], StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
+        return isOfClients;
     }
 
     LoggedUnit shown() throws IOException {
-        return new LoggedUnit(end(), millis(), db, LoggedUnit.text(unit));
+        return new LoggedUnit(end(), millis(), stream.db(), LoggedUnit.text(unit));
     }
 
     /** Its timestamp. */

@@ -4,6 +4,8 @@ import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.engine.replay.CommandExecutor;
+import io.cairn.engine.replay.ControlCommand;
+import io.cairn.engine.replay.StreamState;
 import io.cairn.engine.replay.WalCommands;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Numbers;
@@ -36,7 +38,7 @@ final class WalScan implements KeySource {
     private final long from;
     private final long to;
     private final long maxCommandBytes;
-    private int db;
+    private final StreamState stream;
     private volatile double progress;
 
     WalScan(Schema schema, CommandExecutor executor, Wal wal, long from, long to, long maxCommandBytes)
@@ -47,7 +49,7 @@ final class WalScan implements KeySource {
         this.maxCommandBytes = maxCommandBytes;
         try {
             this.from = wal.boundaryBefore(from);
-            this.db = wal.streamDbAt(this.from);
+            this.stream = new StreamState(wal.streamDbAt(this.from));
             this.commands = WalCommands.of(wal.reader(this.from));
         } catch (IOException e) {
             throw new CannotCatchUpException(e.toString(), e);
@@ -62,30 +64,31 @@ final class WalScan implements KeySource {
         Set<String> keys = new LinkedHashSet<>();
         for (int count = 0; count < STEP_COMMANDS && keys.size() < STEP_COMMANDS && commands.position() < to; count++) {
             byte[][] args = read();
-            if (Call.is(args[0], "select")) {
-                db = (int) Numbers.parseLongOr(args[args.length - 1], -1);
-            } else if (changesUnnamedKeys(args, batch.hasSlots())) {
-                throw new CannotCatchUpException("it contains " + ByteText.of(args[0]), null);
-            } else {
-                executor.keys(db, args, (key, ofDb) -> {
-                    // A stream that has not selected a database yet is applied to database 0.
-                    if (ofDb <= 0 && schema.covers(key)) {
-                        keys.add(ByteText.of(key));
-                    }
-                });
+            if (args == null) {
+                continue;
             }
+            if (changesUnnamedKeys(args, batch.hasSlots())) {
+                throw new CannotCatchUpException("it contains " + ByteText.of(args[0]), null);
+            }
+            executor.keys(stream.db(), args, (key, ofDb) -> {
+                // A stream that has not selected a database yet is applied to database 0.
+                if (ofDb <= 0 && schema.covers(key)) {
+                    keys.add(ByteText.of(key));
+                }
+            });
         }
         progress = Math.min(0.99, (commands.position() - from) / (double) (to - from));
         return List.copyOf(keys);
     }
 
-    private byte[][] read() throws CannotCatchUpException {
+    /** Reads the next command. Returns null if it is a control command, which has no keys. */
+    private byte @Nullable [][] read() throws CannotCatchUpException {
         try {
             byte[][] args = commands.next(maxCommandBytes);
             if (args == null) {
                 throw new EOFException("it ends before offset " + to);
             }
-            return args;
+            return stream.advance(args) == ControlCommand.OTHER ? args : null;
         } catch (IOException | RuntimeException e) {
             throw new CannotCatchUpException(e.toString(), e);
         }
