@@ -1,6 +1,5 @@
 package io.cairn.engine.entry;
 
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -43,12 +42,6 @@ public enum ValueType {
 
     private static final List<ValueType> MODULES =
             ofKeys().stream().filter(type -> type.isNewerThan(BASELINE)).toList();
-
-    /** The index of the payload among the arguments of RESTORE. */
-    private static final int PAYLOAD = 3;
-
-    /** The payload of a module value starts with the RDB type, a length prefix and the {@link ModuleId}. */
-    private static final int MODULE_ID_AT = 2;
 
     private final String typeName;
     private final int code;
@@ -103,6 +96,11 @@ public enum ValueType {
         return module;
     }
 
+    /** Returns the prefix of a module type's commands in lower case, or an empty string for a built-in type. */
+    String commandPrefix() {
+        return commandPrefix;
+    }
+
     /** Returns whether this type was added after another. */
     public boolean isNewerThan(ValueType other) {
         return code > other.code;
@@ -121,39 +119,6 @@ public enum ValueType {
     /** Returns the module types that a key can have. */
     public static List<ValueType> modules() {
         return MODULES;
-    }
-
-    /**
-     * Returns the type that a server must support to execute a command: the module type to which the command belongs or
-     * whose value it restores, and otherwise {@link #BASELINE}. The first ten bytes of each argument suffice.
-     */
-    public static ValueType requiredBy(byte[]... args) {
-        for (int code = BASELINE.code + 1; code < BY_CODE.length; code++) {
-            if (startsWith(args[0], BY_CODE[code].commandPrefix)) {
-                return BY_CODE[code];
-            }
-        }
-        if (startsWith(args[0], "_ft.")) { // the forms that Redis 8 replicates
-            return INDEX;
-        }
-        if (args.length <= PAYLOAD || !startsWith(args[0], "restore")) {
-            return BASELINE;
-        }
-        byte[] payload = args[PAYLOAD];
-        ValueType restored = payload.length >= MODULE_ID_AT + Long.BYTES && payload[0] == RDB_MODULE
-                ? ofModule(ModuleId.of(ByteBuffer.wrap(payload).getLong(MODULE_ID_AT))
-                        .name())
-                : null;
-        return restored == null ? BASELINE : restored;
-    }
-
-    private static boolean startsWith(byte[] name, String lowerCase) {
-        int matched = 0;
-        while (matched < Math.min(name.length, lowerCase.length())
-                && (name[matched] | 0x20) == (lowerCase.charAt(matched) | 0x20)) {
-            matched++;
-        }
-        return matched == lowerCase.length();
     }
 
     /** Returns the type for a meta row's code. */

@@ -1,6 +1,7 @@
 package io.cairn.engine.replay;
 
 import io.cairn.engine.entry.JsonDialect;
+import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the calling thread.</i>
  */
 public final class UnitScanner {
-    /** More than the longest control command and any database index, and enough for {@link ValueType#requiredBy}. */
+    /** More than the longest control command and any database index, and enough for {@link RequiredType#of}. */
     private static final int WORD_BYTES = 11;
 
     private final RequestDecoder decoder = RequestDecoder.ofStream(WORD_BYTES, UnitScanner::keptBytes);
@@ -36,7 +37,7 @@ public final class UnitScanner {
     }
 
     private static IntUnaryOperator keptBytes(byte[] name) {
-        return ValueType.requiredBy(name) == ValueType.JSON
+        return RequiredType.of(name) == ValueType.JSON
                 ? index -> JsonDialect.isReadAtLength(name, index) ? JsonDialect.ARGUMENT_BYTES : WORD_BYTES
                 : index -> WORD_BYTES;
     }
@@ -51,7 +52,7 @@ public final class UnitScanner {
         unitEnd = -1;
         for (byte[][] args = next(buffer); args != null; args = next(buffer)) {
             if (stream.advance(args) == ControlCommand.OTHER) {
-                ValueType type = ValueType.requiredBy(args);
+                ValueType type = RequiredType.of(args);
                 unitType = unitType.max(type);
                 isUnitAmbiguous |= type == ValueType.JSON && JsonDialect.mayAffect(args);
             }

@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.batch;
 
+import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.state.Commit;
 import io.cairn.engine.rows.RowChanges;
@@ -67,7 +68,7 @@ final class BatchEffects implements Commit.Log {
 
     /** Records the type that a command requires. A rollback does not undo this, which errs on the safe side. */
     void executed(byte[]... args) {
-        newestType = newestType.max(ValueType.requiredBy(args));
+        newestType = newestType.max(RequiredType.of(args));
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.entry.JsonDialect;
-import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.keyspace.MetaRow;
 import org.jspecify.annotations.Nullable;
 
@@ -148,7 +148,7 @@ public final class BatchMode {
 
     /** Returns why a client's command must not be logged, as an error reply, or null if it may be. */
     public @Nullable String refusesEffect(byte[][] effect) {
-        return stream ? null : context.admission().refusal(ValueType.requiredBy(effect));
+        return stream ? null : context.admission().refusal(RequiredType.of(effect));
     }
 
     /** Returns the maximum size of a value. A stream is not limited, because its commands have already succeeded. */

@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.state;
 
+import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.rows.RowBatch;
 import java.nio.ByteBuffer;
@@ -26,7 +27,7 @@ public interface Commit {
         /** Returns the database selected at the end, or -1 if no command has one. */
         int db();
 
-        /** Returns the newest type that the batch's commands {@linkplain ValueType#requiredBy require}, also in replay. */
+        /** Returns the newest type that the batch's commands {@linkplain RequiredType#of require}, also in replay. */
         ValueType newestType();
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.server.command;
 
+import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ public final class Modules {
 
     /** The name of the module to which a command belongs, or an empty string. */
     public static String of(String command) {
-        return ValueType.requiredBy(command.getBytes(StandardCharsets.US_ASCII)).module();
+        return RequiredType.of(command.getBytes(StandardCharsets.US_ASCII)).module();
     }
 
     /** The list of modules in the replies of MODULE LIST and HELLO. */

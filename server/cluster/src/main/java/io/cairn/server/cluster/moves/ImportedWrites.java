@@ -1,6 +1,6 @@
 package io.cairn.server.cluster.moves;
 
-import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
@@ -75,7 +75,7 @@ final class ImportedWrites {
             throw new CommandException(
                     "NOPERM " + denial.message(session.account().name()));
         }
-        String unsupported = context.admission().refusal(ValueType.requiredBy(args));
+        String unsupported = context.admission().refusal(RequiredType.of(args));
         if (unsupported != null) {
             throw new CommandException(unsupported);
         }
