@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 record QuorumFile(String node, String stamp, @Nullable String bootId, long offset, VoterState state) {
     private static final String NAME = "quorum";
-    private static final String TEMPORARY = "quorum.tmp";
+    private static final String TEMPORARY_SUFFIX = ".tmp";
     private static final String MARKER = "quorum.id";
     private static final String FORMAT = "cairn-quorum ";
     private static final String VERSION = "1";
@@ -115,11 +115,11 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
 
     /** Replaces the file atomically and durably. */
     void write(Path directory) throws IOException {
-        Path temporary = directory.resolve(TEMPORARY);
-        Files.writeString(temporary, encode(), StandardCharsets.ISO_8859_1);
-        Files.setLastModifiedTime(temporary, time()); // some JDKs report it as the creation time
-        LocalFiles.sync(temporary);
-        LocalFiles.rename(temporary, directory.resolve(NAME));
+        LocalFiles.Content content = temporary -> {
+            Files.writeString(temporary, encode(), StandardCharsets.ISO_8859_1);
+            Files.setLastModifiedTime(temporary, time()); // some JDKs report it as the creation time
+        };
+        LocalFiles.replace(directory.resolve(NAME), TEMPORARY_SUFFIX, content, () -> {});
     }
 
     /**
@@ -155,7 +155,7 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
         if (!Files.exists(marker)) {
             LocalFiles.write(marker, new byte[0]);
         }
-        Path next = Files.write(directory.resolve(TEMPORARY), new byte[0]);
+        Path next = Files.write(directory.resolve(NAME + TEMPORARY_SUFFIX), new byte[0]);
         return Files.getAttribute(marker, "unix:ino") + "@" + Files.getAttribute(next, "unix:ctime");
     }
 }

@@ -514,9 +514,7 @@ public final class DataDirectory implements Closeable {
 
     /** Atomically and durably replaces a small text file. */
     public void write(String name, String text) throws IOException {
-        Path temporary = root.resolve(name + ".tmp");
-        LocalFiles.write(temporary, text.getBytes(StandardCharsets.UTF_8));
-        LocalFiles.rename(temporary, root.resolve(name));
+        LocalFiles.replace(root.resolve(name), ".tmp", text.getBytes(StandardCharsets.UTF_8));
     }
 
     /**

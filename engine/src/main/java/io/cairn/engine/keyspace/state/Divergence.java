@@ -134,10 +134,8 @@ public final class Divergence {
             return;
         }
         String line = found.offset() + " " + found.command() + " " + found.reason() + "\n";
-        Path unfinished = to.resolveSibling(FILE + ".new");
         try {
-            LocalFiles.write(unfinished, line.getBytes(StandardCharsets.UTF_8));
-            LocalFiles.rename(unfinished, to);
+            LocalFiles.replace(to, ".new", line.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new io.cairn.engine.rows.StorageException("failed to record the divergence", e);
         }

@@ -48,9 +48,7 @@ public final class ValkeyIds {
         List<String> next = new ArrayList<>(ids.subList(Math.max(0, ids.size() + 1 - MAX_IDS), ids.size()));
         next.add(id);
         if (file != null) {
-            Path unfinished = file.resolveSibling(FILE + ".new");
-            LocalFiles.write(unfinished, (String.join("\n", next) + "\n").getBytes(StandardCharsets.ISO_8859_1));
-            LocalFiles.rename(unfinished, file);
+            LocalFiles.replace(file, ".new", (String.join("\n", next) + "\n").getBytes(StandardCharsets.ISO_8859_1));
         }
         ids = next;
     }

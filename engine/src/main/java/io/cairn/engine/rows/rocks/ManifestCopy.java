@@ -108,8 +108,7 @@ public final class ManifestCopy {
             scrubManifest(rewritten);
             byte[] current = (name + "\n").getBytes(StandardCharsets.US_ASCII);
             if (!LocalFiles.hasContent(directory.resolve(CURRENT), current) && isStillCurrent()) {
-                LocalFiles.write(directory.resolve(CURRENT + ".tmp"), current);
-                LocalFiles.rename(directory.resolve(CURRENT + ".tmp"), directory.resolve(CURRENT));
+                LocalFiles.replace(directory.resolve(CURRENT), ".tmp", current);
                 rewritten.add(CURRENT);
             }
         } catch (IOException e) {

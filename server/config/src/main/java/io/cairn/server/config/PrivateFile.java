@@ -8,7 +8,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFileAttributeView;
@@ -26,6 +25,7 @@ import java.util.Set;
  * <p><i>Confined to the calling thread.</i>
  */
 public final class PrivateFile {
+    private static final String SUFFIX = ".tmp";
     private static final Set<PosixFilePermission> OWNER =
             EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
 
@@ -33,33 +33,35 @@ public final class PrivateFile {
 
     /** Replaces a file atomically and durably. Calls are serialized because they use the same temporary file name. */
     public static synchronized void replace(Path path, byte[] text) throws IOException {
-        Path temporary = path.resolveSibling(path.getFileName() + ".tmp");
+        Path temporary = path.resolveSibling(path.getFileName() + SUFFIX);
         if (Files.isDirectory(temporary, LinkOption.NOFOLLOW_LINKS)) {
             throw new FileSystemException(temporary.toString(), null, "Is a directory");
         }
         Files.deleteIfExists(temporary);
-        PosixFileAttributeView old = Files.getFileAttributeView(path, PosixFileAttributeView.class);
-        FileAttribute<?>[] attributes = old == null
-                ? new FileAttribute<?>[0]
-                : new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(OWNER)};
-        Set<StandardOpenOption> options = EnumSet.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         try {
-            try (FileChannel channel = FileChannel.open(temporary, options, attributes)) {
-                ByteBuffer rest = ByteBuffer.wrap(text);
-                while (rest.hasRemaining()) {
-                    channel.write(rest);
-                }
-                if (old != null && Files.exists(path)) {
-                    copyPermissions(old.readAttributes(), temporary);
-                }
-                channel.force(true);
-            }
-            Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            LocalFiles.replace(path, SUFFIX, file -> create(file, text, path), () -> {});
         } catch (IOException e) {
             Files.deleteIfExists(temporary);
             throw e;
         }
-        LocalFiles.sync(path.resolveSibling(""));
+    }
+
+    /** Creates a file that only its owner can access until it is complete, and then has the old one's permissions. */
+    private static void create(Path file, byte[] text, Path oldFile) throws IOException {
+        PosixFileAttributeView old = Files.getFileAttributeView(oldFile, PosixFileAttributeView.class);
+        FileAttribute<?>[] attributes = old == null
+                ? new FileAttribute<?>[0]
+                : new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(OWNER)};
+        Set<StandardOpenOption> options = EnumSet.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        try (FileChannel channel = FileChannel.open(file, options, attributes)) {
+            ByteBuffer rest = ByteBuffer.wrap(text);
+            while (rest.hasRemaining()) {
+                channel.write(rest);
+            }
+        }
+        if (old != null && Files.exists(oldFile)) {
+            copyPermissions(old.readAttributes(), file);
+        }
     }
 
     /** Copies the group and the mode of the old file. If the group cannot be set, the group permissions are removed. */

@@ -84,10 +84,9 @@ final class KnownPeers {
 
     private void write() {
         synchronized (writing) {
-            Path unfinished = file.resolveSibling(FILE + ".new");
             try {
-                LocalFiles.write(unfinished, (String.join("\n", peers) + "\n").getBytes(StandardCharsets.ISO_8859_1));
-                LocalFiles.rename(unfinished, file);
+                LocalFiles.replace(
+                        file, ".new", (String.join("\n", peers) + "\n").getBytes(StandardCharsets.ISO_8859_1));
             } catch (IOException e) {
                 hasWriteFailed = true;
                 LOG.warn("cannot write the list of known peers file={} reason=\"{}\"", file, e.toString());

@@ -3,11 +3,10 @@ package io.cairn.server.backup.storage;
 import io.cairn.platform.files.LocalFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Writes local files so that they survive a power loss.
+ * Replaces the small text files of backups, with errors that name the file.
  *
  * <p><i>Immutable.</i>
  */
@@ -19,13 +18,10 @@ public final class DurableFiles {
 
     /** Replaces a file atomically and durably. */
     public static void write(Path file, String text) throws IOException {
-        Path next = file.resolveSibling(file.getFileName() + NEXT);
         try {
-            Files.writeString(next, text, StandardCharsets.UTF_8);
-            LocalFiles.sync(next);
+            LocalFiles.replace(file, NEXT, text.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw IoErrors.writing(file, e);
         }
-        LocalFiles.rename(next, file);
     }
 }

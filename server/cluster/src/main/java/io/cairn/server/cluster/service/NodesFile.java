@@ -206,12 +206,9 @@ final class NodesFile implements AutoCloseable {
     }
 
     private void replace(String text) throws IOException {
-        Path unfinished = path.resolveSibling(path.getFileName() + ".tmp");
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        LocalFiles.write(unfinished, bytes);
-        latest.leave();
         synchronized (replacing) {
-            LocalFiles.rename(unfinished, path);
+            LocalFiles.replace(path, ".tmp", temporary -> Files.write(temporary, bytes), latest::leave);
             shown = bytes;
         }
     }

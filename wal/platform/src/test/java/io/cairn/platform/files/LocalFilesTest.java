@@ -1,0 +1,53 @@
+package io.cairn.platform.files;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LocalFilesTest {
+    @Test
+    void replaceSyncsTheContentBeforeTheRenameAndTheDirectoryAfterIt(@TempDir Path data) throws IOException {
+        Path file = data.resolve("state");
+        List<Long> syncs = new ArrayList<>();
+        try (DiskCalls calls = DiskCalls.watch(data)) {
+            LocalFiles.Content content = temporary -> {
+                assertTrue(calls.isSyncingStateFile(), "a write that hangs must be noticed too");
+                Files.writeString(temporary, "new");
+            };
+            LocalFiles.replace(file, ".tmp", content, () -> {
+                assertFalse(Files.exists(file));
+                syncs.add(calls.syncs());
+            });
+            syncs.add(calls.syncs());
+        }
+        assertEquals(List.of(1L, 2L), syncs);
+        assertEquals("new", Files.readString(file));
+    }
+
+    @Test
+    void aFailedReplaceKeepsTheOldContentAndDoesNotAffectTheNextOne(@TempDir Path data) throws IOException {
+        Path file = Files.writeString(data.resolve("state"), "old");
+        LocalFiles.Content torn = temporary -> {
+            Files.writeString(temporary, "the first half");
+            throw new IOException("the disk is full");
+        };
+        assertThrows(IOException.class, () -> LocalFiles.replace(file, ".new", torn, () -> fail("renamed")));
+        assertEquals("old", Files.readString(file));
+        assertTrue(Files.exists(data.resolve("state.new")));
+
+        LocalFiles.replace(file, ".new", new byte[] {1});
+        assertArrayEquals(new byte[] {1}, Files.readAllBytes(file));
+        assertFalse(Files.exists(data.resolve("state.new")));
+    }
+}
