@@ -143,19 +143,24 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
 
     /** Whether the marker is another file than it was, so that the original directory may still be in use. */
     boolean isCopy(Path directory) throws IOException {
-        Platform.CURRENT.require(Platform.Feature.QUORUM, IOException::new);
+        requirePlatform();
         Path marker = directory.resolve(MARKER);
         return Files.exists(marker) && !stamp.startsWith(Files.getAttribute(marker, "unix:ino") + "@");
     }
 
     /** Creates the file that {@link #write} will fill, and the marker if it is missing, and returns their stamp. */
     static String newStamp(Path directory) throws IOException {
-        Platform.CURRENT.require(Platform.Feature.QUORUM, IOException::new);
+        requirePlatform();
         Path marker = directory.resolve(MARKER);
         if (!Files.exists(marker)) {
             LocalFiles.write(marker, new byte[0]);
         }
         Path next = Files.write(directory.resolve(NAME + TEMPORARY_SUFFIX), new byte[0]);
         return Files.getAttribute(marker, "unix:ino") + "@" + Files.getAttribute(next, "unix:ctime");
+    }
+
+    /** The protocol needs synced directories, and inodes to tell a copy of a node from the original. */
+    private static void requirePlatform() throws IOException {
+        Platform.CURRENT.requireUnix("min-replicas-to-ack", IOException::new);
     }
 }

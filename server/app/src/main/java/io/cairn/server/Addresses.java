@@ -245,7 +245,7 @@ final class Addresses {
         try {
             int bits = Integer.parseInt(octal, 8);
             if (bits != 0) {
-                Platform.CURRENT.require(Platform.Feature.SOCKET_PERMISSIONS, ConfigException::new);
+                Platform.CURRENT.requireUnix("unixsocketperm", ConfigException::new);
             }
             return bits;
         } catch (NumberFormatException e) {

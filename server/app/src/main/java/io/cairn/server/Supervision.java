@@ -44,7 +44,7 @@ final class Supervision {
         if (!configuration.isYes(Directives.DAEMONIZE) || isSupervised || System.getenv(IN_BACKGROUND) != null) {
             return false;
         }
-        Platform.CURRENT.require(Platform.Feature.DAEMONIZE, ConfigException::new);
+        Platform.CURRENT.requireLinux("daemonize", ConfigException::new);
         if (args.contains("-") || System.getProperty(PipedFiles.PROPERTY) != null) {
             throw new ConfigException("daemonize needs a configuration file: the standard input can be read only once");
         }

@@ -33,24 +33,6 @@ public enum Platform {
     /** The encoding in which the JDK exchanges file names and error texts with the C library. */
     static final Charset NATIVE_ENCODING = nativeEncoding();
 
-    /** A feature that some systems cannot offer. */
-    public enum Feature {
-        DAEMONIZE("daemonize", true),
-        TRIAL_CLUSTER("a trial cluster", true),
-        ARCHIVE_COMMAND("archive-command", false),
-        SOCKET_PERMISSIONS("unixsocketperm", false),
-        /** It needs synced directories, and inodes to tell a copy of a node from the original. */
-        QUORUM("min-replicas-to-ack", false);
-
-        private final String description;
-        private final boolean needsLinux;
-
-        Feature(String description, boolean needsLinux) {
-            this.description = description;
-            this.needsLinux = needsLinux;
-        }
-    }
-
     /** The system with the given value of {@code os.name}. */
     static Platform named(String name) {
         return name.equals("Linux") ? LINUX : name.startsWith("Windows") ? WINDOWS : UNIX;
@@ -61,12 +43,22 @@ public enum Platform {
         return Charset.isSupported(name) ? Charset.forName(name) : StandardCharsets.UTF_8;
     }
 
-    /** Throws the exception that {@code refusal} makes from a message, if this system lacks the feature. */
-    public <E extends Exception> void require(Feature feature, Function<String, E> refusal) throws E {
-        if (this == WINDOWS || (this == UNIX && feature.needsLinux)) {
-            throw refusal.apply(feature.description + " is not available on " + NAME + ": it needs "
-                    + (feature.needsLinux ? "Linux" : "Linux or macOS"));
+    /** Unless this is Linux, throws the exception that {@code refusal} makes from a message that names the feature. */
+    public <E extends Exception> void requireLinux(String feature, Function<String, E> refusal) throws E {
+        if (this != LINUX) {
+            throw refusal.apply(unavailable(feature, "Linux"));
         }
+    }
+
+    /** Like {@link #requireLinux}, for a feature that every Unix system offers. */
+    public <E extends Exception> void requireUnix(String feature, Function<String, E> refusal) throws E {
+        if (this == WINDOWS) {
+            throw refusal.apply(unavailable(feature, "Linux or macOS"));
+        }
+    }
+
+    private static String unavailable(String feature, String systems) {
+        return feature + " is not available on " + NAME + ": it needs " + systems;
     }
 
     /** Whether files have the attributes {@code unix:ino} and {@code unix:ctime}. */

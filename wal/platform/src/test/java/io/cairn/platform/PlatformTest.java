@@ -3,7 +3,6 @@ package io.cairn.platform;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.cairn.platform.Platform.Feature;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -24,10 +23,8 @@ class PlatformTest {
 
     @Test
     void otherSystemsRefuseFeaturesByName() {
-        assertEquals(List.of("daemonize", "a trial cluster"), refused("Mac OS X"));
-        assertEquals(
-                List.of("daemonize", "a trial cluster", "archive-command", "unixsocketperm", "min-replicas-to-ack"),
-                refused("Windows 11"));
+        assertEquals(List.of("first: it needs Linux"), refused("Mac OS X"));
+        assertEquals(List.of("first: it needs Linux", "second: it needs Linux or macOS"), refused("Windows 11"));
     }
 
     @ParameterizedTest
@@ -42,14 +39,19 @@ class PlatformTest {
     }
 
     private static List<String> refused(String system) {
-        List<String> names = new ArrayList<>();
-        for (Feature feature : Feature.values()) {
-            try {
-                Platform.named(system).require(feature, IOException::new);
-            } catch (IOException e) {
-                names.add(String.valueOf(e.getMessage()).replaceFirst(" is not available on .*", ""));
-            }
+        List<String> messages = new ArrayList<>();
+        try {
+            Platform.named(system).requireLinux("first", IOException::new);
+        } catch (IOException e) {
+            messages.add(e.getMessage());
         }
-        return names;
+        try {
+            Platform.named(system).requireUnix("second", IOException::new);
+        } catch (IOException e) {
+            messages.add(e.getMessage());
+        }
+        return messages.stream()
+                .map(message -> message.replaceFirst(" is not available on [^:]+", ""))
+                .toList();
     }
 }

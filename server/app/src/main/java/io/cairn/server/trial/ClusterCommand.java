@@ -101,8 +101,8 @@ public final class ClusterCommand implements Callable<Integer> {
         if (directory.isEmpty()) {
             throw new ParameterException(spec.commandLine(), "--dir needs a value");
         }
-        Platform.CURRENT.require(
-                Platform.Feature.TRIAL_CLUSTER,
+        Platform.CURRENT.requireLinux(
+                "a trial cluster",
                 reason -> new ToolException(reason, "start the servers yourself, and run cairn cluster create"));
         Path root = resolveLinks(Path.of(directory).toAbsolutePath());
         if (root.toString().chars().anyMatch(c -> c == '"' || c == '\\' || Character.isISOControl(c))) {

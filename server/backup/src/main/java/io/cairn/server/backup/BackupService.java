@@ -130,7 +130,7 @@ public final class BackupService implements AutoCloseable {
             throw new IOException("archive-dir and archive-command cannot both be set");
         }
         if (!command.isEmpty()) {
-            Platform.CURRENT.require(Platform.Feature.ARCHIVE_COMMAND, IOException::new);
+            Platform.CURRENT.requireUnix("archive-command", IOException::new);
         }
         if (!(directory + command).isEmpty() && !configuration.isYes(Directives.WAL)) {
             throw new IOException("archive-dir and archive-command need the WAL, and this server runs with wal no");

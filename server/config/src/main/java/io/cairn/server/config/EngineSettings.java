@@ -292,7 +292,7 @@ public final class EngineSettings {
             throw new ConfigException("min-replicas-to-ack requires the WAL, but this node runs with 'wal no'");
         }
         if (replicas > 0) {
-            Platform.CURRENT.require(Platform.Feature.QUORUM, ConfigException::new);
+            Platform.CURRENT.requireUnix("min-replicas-to-ack", ConfigException::new);
         }
         return replicas;
     }
