@@ -90,16 +90,24 @@ final class KeyspaceReplacer {
             return install(loaded(staging), staging.accesses(), eviction, isWanted, (next, detached) -> {
                 Replay.all(detached, executor);
                 if (isWanted.getAsBoolean()) {
-                    String snapshotId = next.keyspace().state().identity().id();
-                    LostWrites.keepBeforeFullResync(data, active.keyspace(), active.identity(), primary, snapshotId);
-                    if (mustKeep(
-                            primary == null ? WalIdentity.of(snapshotId) : primary,
-                            next.keyspace().end())) {
-                        data.announceReplaced(
-                                active.generation().name(), context.clock().wallMillis());
-                    }
+                    keepLocalWrites(next.keyspace(), primary);
                 }
             });
+        }
+    }
+
+    /** Saves what only this node may have, before a snapshot replaces its data. Without a WAL, it only reports that. */
+    private void keepLocalWrites(Keyspace snapshot, @Nullable WalIdentity primary) throws IOException {
+        WalIdentity known =
+                primary == null ? WalIdentity.of(snapshot.state().identity().id()) : primary;
+        Keyspace old = active.keyspace();
+        if (!(old.wal() instanceof Wal wal)) {
+            LostWrites.reportBeforeFullResync(old.state(), known);
+            return;
+        }
+        LostWrites.keepBeforeFullResync(data, wal, old.state(), known, primary != null);
+        if (mustKeep(known, snapshot.end())) {
+            data.announceReplaced(active.generation().name(), context.clock().wallMillis());
         }
     }
 
@@ -134,7 +142,7 @@ final class KeyspaceReplacer {
         boolean isQuorumMember = context.committed().required() > 0 || data.hasQuorumState();
         boolean isContinued = Math.min(active.identity().commonEnd(primary), snapshotOffset) >= old.end();
         boolean isCorrupt = !old.corruption().files().isEmpty();
-        return (isQuorumMember || isCorrupt) && !isContinued && old.wal().isEnabled() && mayHaveData(old);
+        return (isQuorumMember || isCorrupt) && !isContinued && mayHaveData(old);
     }
 
     /** Reads the lag first, because the applier may be running. A store that cannot be read counts as having data. */
@@ -229,9 +237,7 @@ final class KeyspaceReplacer {
         KeyspaceSettings live = context.settings();
         detached.configure(empty -> empty.withLimits(live.limits()).withFixedDiskThreads(live.fixedDiskThreads()));
         preparation.of(next, detached);
-        if (next.keyspace().wal() instanceof Wal log && active.wal() instanceof Wal before) {
-            log.copySettingsFrom(before);
-        }
+        active.wal().copySettingsTo(next.keyspace().wal());
     }
 
     /** Closes and removes the replaced generation. A failure is only logged, because the new one is already in use. */
@@ -268,9 +274,10 @@ final class KeyspaceReplacer {
     }
 
     synchronized boolean rewind(long parting, BooleanSupplier isWanted) throws IOException {
-        if (!(active.wal() instanceof Wal wal) || parting < wal.start() || parting >= wal.end()) {
-            return false;
+        if (parting < active.wal().start() || parting >= active.wal().end()) {
+            return false; // this includes a node without a WAL, whose log is always empty
         }
+        Wal wal = active.generation().wal();
         long end = wal.end();
         WalTail tail = LostWrites.keep(data, wal, parting, active.identity());
         WalIdentity next = active.identity().cutAt(tail.position());

@@ -14,7 +14,6 @@ import io.cairn.engine.replay.Replay;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
@@ -66,9 +65,7 @@ final class ReplicationHistory {
         if (!active.isReplica()) {
             active.exclusively(this::abortImports);
         }
-        if (active.isReplica()
-                || !(active.wal() instanceof Wal log)
-                || log.recovery().created()) {
+        if (active.isReplica() || active.wal().isNew()) {
             return; // no other node can have a WAL that this process created
         }
         active.exclusively(() -> {
@@ -99,7 +96,7 @@ final class ReplicationHistory {
             if (isFullyApplied) {
                 context.keyspace().ids().replace(next, context.steps());
             } else {
-                LostWrites.keepUnapplied(data, context.keyspace());
+                LostWrites.keepUnapplied(data, active.generation().wal(), context.keyspace().state());
                 active.cutLog(() -> active.generation().cutAtApplied(data, options, next, context.steps()));
             }
             context.keyspace().dialects().lead(active.offset()); // at the first write, it would disconnect the replicas

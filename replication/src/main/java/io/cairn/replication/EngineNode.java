@@ -9,7 +9,6 @@ import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.VoterState;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.RecoveryReport;
-import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -21,11 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the failover protocol to an engine. It keeps the protocol's state in the {@link QuorumFile}, and determines
- * at startup whether the WAL may have lost its tail.
- *
- * <p>Unsynced bytes are acknowledged only while the file names the running kernel, so a restart of the machine is
- * detected even if the first start after it fails. A node without a WAL stores nothing.
+ * Connects the failover protocol to an engine. It loads the protocol's state from the {@link QuorumFile}, determines
+ * whether the WAL may have lost its tail, and passes changes to a {@link VoterStore}. A node without a WAL stores nothing.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -36,10 +32,9 @@ public final class EngineNode implements LocalNode {
     private final Supplier<QuorumSettings> settings;
     private final Path directory;
     private volatile String id;
-    private volatile boolean recordsBoot; // whether the file names the running kernel
+    private volatile VoterStore store = VoterStore.NONE;
     private volatile boolean hadHistory; // whether the WAL had bytes at the start, which may include writes
     private VoterState state = VoterState.NONE; // guarded by this
-    private boolean isClosed; // guarded by this
 
     /** Creates the node with a new ID. It reads nothing yet. */
     public EngineNode(Engine engine, Supplier<QuorumSettings> settings) {
@@ -58,11 +53,14 @@ public final class EngineNode implements LocalNode {
     /** Reads the stored state. The engine must have been recovered. */
     synchronized VoterState load() throws IOException {
         hadHistory = offset() > 0;
-        QuorumFile file = engine.wal().isEnabled() ? QuorumFile.read(directory) : null;
+        if (!(engine.wal() instanceof Wal wal)) {
+            return state;
+        }
+        QuorumFile file = QuorumFile.read(directory);
+        store = new QuorumFileStore(directory, () -> Wal.require(engine.wal()), this::bootId);
         if (file == null) {
             return state;
         }
-        Wal wal = Wal.require(engine.wal());
         state = file.state().shard() == null ? file.state().withShard(shard()) : file.state();
         Membership membership = state.membership();
         if (!file.isCopy(directory)) {
@@ -145,7 +143,7 @@ public final class EngineNode implements LocalNode {
     public long logged() {
         CommitLog wal = engine.wal();
         long replicable = wal.replicable();
-        return recordsBoot ? replicable : wal.durable();
+        return store.recordsBoot() ? replicable : wal.durable();
     }
 
     @Override
@@ -168,37 +166,20 @@ public final class EngineNode implements LocalNode {
 
     @Override
     public synchronized void save(VoterState next) {
-        if (engine.wal() instanceof Wal wal) {
-            // A standalone group stores what a group under Sentinel would, so that each can become the other.
-            QuorumSettings.InCluster place = settings.get().cluster();
-            boolean isInGroup = place != null && place.isGroup();
-            boolean needsBoot = needsBoot(wal);
-            recordsBoot &= needsBoot; // before the sync, so that the sync covers every acknowledgement
-            try {
-                wal.sync();
-                String stamp = QuorumFile.newStamp(directory);
-                new QuorumFile(
-                                isInGroup ? id() : id,
-                                stamp,
-                                needsBoot ? bootId() : null,
-                                isClosed ? wal.durable() : 0,
-                                isInGroup ? next.withShard(null) : next)
-                        .write(directory);
-            } catch (IOException e) {
-                throw new UncheckedIOException("cannot write the file quorum: " + e.getMessage(), e);
-            }
-            recordsBoot = needsBoot;
+        // A standalone group stores what a group under Sentinel would, so that each can become the other.
+        QuorumSettings.InCluster place = settings.get().cluster();
+        boolean isInGroup = place != null && place.isGroup();
+        try {
+            store.save(isInGroup ? id() : id, isInGroup ? next.withShard(null) : next);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot write the file quorum: " + e.getMessage(), e);
         }
         state = next;
     }
 
-    private boolean needsBoot(Wal wal) {
-        return !isClosed && wal.policy() != SyncPolicy.ALWAYS;
-    }
-
     /** Rewrites the file after a start or a change of {@code appendfsync}. Until then, only synced bytes count. */
     synchronized void refresh() {
-        if (engine.wal() instanceof Wal wal && state.group() != null && recordsBoot != needsBoot(wal)) {
+        if (state.group() != null && store.isOutdated()) {
             try {
                 save(state);
             } catch (UncheckedIOException e) {
@@ -209,7 +190,7 @@ public final class EngineNode implements LocalNode {
 
     /** Rewrites the file if it is corrupt, and returns whether it was intact. */
     boolean scrub() throws IOException {
-        if (!engine.wal().isEnabled() || QuorumFile.isIntact(directory)) {
+        if (store.isIntact()) {
             return true;
         }
         synchronized (this) {
@@ -220,7 +201,7 @@ public final class EngineNode implements LocalNode {
 
     /** Records a clean shutdown. */
     synchronized void close() {
-        isClosed = true;
+        store.shutDown();
         if (state.group() != null) {
             try {
                 save(state);

@@ -56,6 +56,7 @@ class EngineNodeTest {
                 defaults.limits());
         engine = Engine.open(options, new SimpleCommands(), SnapshotSource.NONE);
         node = new EngineNode(engine, () -> QuorumSettings.DEFAULTS);
+        node.load();
         node.save(STATE);
     }
 

@@ -11,14 +11,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a node commits to: a {@link Wal}, or {@link NoWal} if the WAL is disabled. It has the operations that make sense
- * for both. Reading, pinning and copying exist only in {@link Wal}, so a feature that needs them has to state what it does
- * without one.
+ * for both. Reading and copying exist only in {@link Wal}. A feature that needs them is given a {@code Wal} where it is
+ * created, and is not created without one.
  *
  * <p><i>Thread-safe.</i>
  */
 public interface CommitLog extends Closeable {
     /** Whether this is a {@link Wal}. */
     boolean isEnabled();
+
+    /** Whether this log was created empty, instead of being recovered from an earlier one. */
+    boolean isNew();
 
     /** The oldest retained position. */
     long start();
@@ -40,6 +43,22 @@ public interface CommitLog extends Closeable {
 
     /** Changes the retention size and time; see {@link WalOptions}. */
     void retention(long bytes, long millis);
+
+    /** Passes the sync policy and the retention settings to a log that replaces this one. */
+    void copySettingsTo(CommitLog next) throws IOException;
+
+    /**
+     * Retains all data after {@code position} for a replica, until the pin is advanced or closed.
+     *
+     * @throws WalTruncatedException if the position is below {@link #start}
+     */
+    Pin pin(long position) throws WalTruncatedException;
+
+    /** A snapshot of the current pins. */
+    List<Pin> pins();
+
+    /** The current and former replication ids. */
+    WalIdentity identity();
 
     /**
      * Changes the replication ids. On return, the change and all previous appends are durable. Former ids that end

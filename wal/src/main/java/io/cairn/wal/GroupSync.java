@@ -51,6 +51,11 @@ public final class GroupSync implements AutoCloseable {
         this.lastSyncNanos = nanoTime.getAsLong();
     }
 
+    /** The WAL that this object syncs. */
+    public Wal wal() {
+        return wal;
+    }
+
     /**
      * Requests a sync up to {@code position}, regardless of the policy. A position beyond the end refers to another WAL
      * and is clamped to the end.

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,15 +18,25 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NoWal implements CommitLog {
     private final LongSupplier offset;
+    private final Supplier<WalIdentity> identity;
 
-    /** Creates a log that starts and ends at the applied offset, which the caller advances after each append. */
-    public NoWal(LongSupplier offset) {
+    /**
+     * Creates a log that starts and ends at the applied offset. The caller advances that after each append, and also
+     * keeps the replication ids.
+     */
+    public NoWal(LongSupplier offset, Supplier<WalIdentity> identity) {
         this.offset = offset;
+        this.identity = identity;
     }
 
     @Override
     public boolean isEnabled() {
         return false;
+    }
+
+    @Override
+    public boolean isNew() {
+        return true;
     }
 
     @Override
@@ -58,6 +69,24 @@ public final class NoWal implements CommitLog {
 
     @Override
     public void retention(long bytes, long millis) {}
+
+    @Override
+    public void copySettingsTo(CommitLog next) {}
+
+    @Override
+    public Pin pin(long position) {
+        return Pin.none(position);
+    }
+
+    @Override
+    public List<Pin> pins() {
+        return List.of();
+    }
+
+    @Override
+    public WalIdentity identity() {
+        return identity.get();
+    }
 
     @Override
     public void identity(WalIdentity next) {}

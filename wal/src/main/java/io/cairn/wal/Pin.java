@@ -6,7 +6,7 @@ import java.util.List;
  * Protects the WAL from a position onwards, like a replication slot in PostgreSQL. Retention deletes nothing after the
  * lowest pin.
  *
- * <p>Life cycle: created by {@link Wal#pin}, advanced by its owner, released by {@link #close}.
+ * <p>Life cycle: created by {@link CommitLog#pin}, advanced by its owner, released by {@link #close}.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -19,6 +19,11 @@ public final class Pin implements AutoCloseable {
         this.position = position;
         this.isReplica = isReplica;
         this.pins = pins;
+    }
+
+    /** Returns a pin that belongs to no WAL, and retains nothing. */
+    public static Pin none(long position) {
+        return new Pin(position, false, new Pins(position));
     }
 
     /** The position of the replica with the largest lag, or -1 if no pin belongs to a replica. */

@@ -36,8 +36,8 @@ final class Retention {
         millis = nextMillis;
     }
 
-    void changeTo(Retention other) {
-        change(other.bytes, other.millis);
+    long millis() {
+        return millis;
     }
 
     long bytes() {

@@ -160,12 +160,17 @@ public final class Wal implements CommitLog {
         return true;
     }
 
+    @Override
+    public boolean isNew() {
+        return recovery.created();
+    }
+
     /** The result of recovery when this WAL was opened. */
     public RecoveryReport recovery() {
         return recovery;
     }
 
-    /** The current and former replication ids. */
+    @Override
     public WalIdentity identity() {
         return identity;
     }
@@ -452,11 +457,7 @@ public final class Wal implements CommitLog {
 
     // ---- retention
 
-    /**
-     * Retains all data after {@code position} for a replica, until the pin is advanced or closed.
-     *
-     * @throws WalTruncatedException if the position is below {@link #start}
-     */
+    @Override
     public Pin pin(long position) throws WalTruncatedException {
         return pin(position, true);
     }
@@ -473,7 +474,7 @@ public final class Wal implements CommitLog {
         return pins.add(position, isReplica);
     }
 
-    /** A snapshot of the current pins. */
+    @Override
     public List<Pin> pins() {
         return pins.all();
     }
@@ -496,10 +497,10 @@ public final class Wal implements CommitLog {
         retention.change(bytes, millis);
     }
 
-    /** Adopts the sync policy and retention settings of another WAL, which this one replaces. */
-    public void copySettingsFrom(Wal other) throws IOException {
-        policy(other.policy());
-        retention.changeTo(other.retention);
+    @Override
+    public void copySettingsTo(CommitLog next) throws IOException {
+        next.policy(policy());
+        next.retention(retention.bytes(), retention.millis());
     }
 
     /** The retention size in bytes; 0 means unlimited. */

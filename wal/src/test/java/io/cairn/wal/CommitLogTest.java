@@ -15,6 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Compares the two implementations of the log. */
 final class CommitLogTest {
+    private static final WalIdentity IDS = WalIdentity.of("id");
+
     private static long append(CommitLog log, int prefixBytes, int... partBytes) throws IOException {
         List<ByteBuffer> parts =
                 IntStream.of(partBytes).mapToObj(ByteBuffer::allocate).toList();
@@ -24,7 +26,7 @@ final class CommitLogTest {
     @Test
     void offsetsAreTheSameWithAndWithoutAWal(@TempDir Path path) throws IOException {
         AtomicLong offset = new AtomicLong(100);
-        try (CommitLog none = new NoWal(offset::get);
+        try (CommitLog none = new NoWal(offset::get, () -> IDS);
                 Wal wal = Wal.open(FsDirectory.open(path), WalOptions.defaults(), () -> 1, 100, () -> "id")) {
             for (int[] parts : new int[][] {{7}, {3, 5000, 2}}) {
                 offset.set(append(none, 23, parts));
@@ -37,13 +39,18 @@ final class CommitLogTest {
 
     @Test
     void withoutAWalNothingIsRetainedOrDurable() throws IOException {
-        try (CommitLog none = new NoWal(() -> 100)) {
+        try (CommitLog none = new NoWal(() -> 100, () -> IDS)) {
             none.policy(SyncPolicy.ALWAYS);
             none.sync();
             assertEquals(SyncPolicy.NO, none.policy(), "replies must not wait for a sync");
             assertEquals(none.end(), none.start());
             assertEquals(-1, none.durable());
             assertEquals(-1, none.replicable());
+            try (Pin pin = none.pin(100)) {
+                assertEquals(100, pin.position());
+                assertEquals(List.of(), none.pins());
+            }
+            assertEquals(IDS, none.identity());
             assertThrows(IllegalStateException.class, () -> Wal.require(none));
         }
     }

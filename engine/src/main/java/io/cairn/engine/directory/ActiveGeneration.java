@@ -8,7 +8,6 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.Pin;
-import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -201,9 +200,7 @@ public final class ActiveGeneration {
         }
         generation = cut;
         context.keyspace(cut.keyspace());
-        if (cut != before) {
-            cut.keyspace().ids().restored(identity()); // after the switch, so that a failure leaves an open WAL
-        }
+        cut.keyspace().ids().restored(identity()); // after the switch, so that a failure leaves an open WAL
     }
 
     /**
@@ -241,7 +238,8 @@ public final class ActiveGeneration {
      */
     public void maintainRollbackPoints(boolean isShort) throws IOException {
         RollbackPoints points = generation().rollbackPoints();
-        if (points != null && wal() instanceof Wal wal) {
+        if (points != null) {
+            CommitLog wal = wal();
             points.keep(keyspace(), isShort ? Long.MAX_VALUE : wal.start(), reached(wal), options, context.steps());
         }
     }
@@ -249,7 +247,7 @@ public final class ActiveGeneration {
     /**
      * Returns the offset reached by every replica that could be promoted in place of this node, or -1 if there is none.
      */
-    private long reached(Wal wal) {
+    private long reached(CommitLog wal) {
         if (replica) {
             return applied();
         }

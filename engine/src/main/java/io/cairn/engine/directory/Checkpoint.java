@@ -19,7 +19,6 @@ import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.engine.types.Libraries;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.wal.Pin;
-import io.cairn.wal.Wal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -50,11 +49,11 @@ public final class Checkpoint implements Closeable {
     private final Path path;
     private final RowView view;
     private final AppliedState state;
-    private final @Nullable Pin pin;
+    private final Pin pin;
     private final AccessSource accesses;
     private volatile boolean abandoned;
 
-    private Checkpoint(Path path, RowView view, AppliedState state, @Nullable Pin pin, AccessSource accesses) {
+    private Checkpoint(Path path, RowView view, AppliedState state, Pin pin, AccessSource accesses) {
         this.path = path;
         this.view = view;
         this.state = state;
@@ -65,8 +64,7 @@ public final class Checkpoint implements Closeable {
     /** Creates a checkpoint with the store's files hard-linked under {@code path}, and pins the WAL at its offset. */
     static Checkpoint of(Keyspace keyspace, Path path, int databases, Consumer<Runnable> guard, AccessSource accesses)
             throws IOException {
-        @Nullable
-        Pin pin = keyspace.wal() instanceof Wal wal ? wal.pin(keyspace.state().offset()) : null;
+        Pin pin = keyspace.wal().pin(keyspace.state().offset());
         try {
             RowView view = keyspace.store().checkpoint(path, guard);
             AppliedState state = StateRows.read(view, databases);
@@ -74,14 +72,10 @@ public final class Checkpoint implements Closeable {
                 view.close();
                 throw new IllegalStateException("checkpoint has no applied state");
             }
-            if (pin != null) {
-                pin.advance(state.offset());
-            }
+            pin.advance(state.offset());
             return new Checkpoint(path, view, state, pin, accesses);
         } catch (RuntimeException e) {
-            if (pin != null) {
-                pin.close();
-            }
+            pin.close();
             throw e;
         }
     }
@@ -125,10 +119,7 @@ public final class Checkpoint implements Closeable {
 
     /** Releases the WAL pin early, because no consumer will continue from this checkpoint's offset. */
     public void releaseWal() {
-        Pin held = pin;
-        if (held != null) {
-            held.close();
-        }
+        pin.close();
     }
 
     /** Number of keys in all databases. */
@@ -182,7 +173,7 @@ public final class Checkpoint implements Closeable {
     /** Like {@link #drain(EntrySink)}, for rows that do not change and that the caller has opened. */
     public static void drain(RowView rows, AppliedState state, EntrySink sink) throws IOException {
         // It is not closed, because it owns neither files nor the view.
-        new Checkpoint(Path.of(""), rows, state, null, (namespace, key) -> null).drain(sink);
+        new Checkpoint(Path.of(""), rows, state, Pin.none(state.offset()), (namespace, key) -> null).drain(sink);
     }
 
     /** Sends every key of a database to the sink, except keys that await deletion because their slot was lost. */

@@ -75,6 +75,11 @@ public final class Generation implements Closeable {
         return keyspace;
     }
 
+    /** Returns the WAL, for the operations that a generation without one never needs, such as truncating it. */
+    public Wal wal() {
+        return Objects.requireNonNull(sync, "the generation has no WAL").wal();
+    }
+
     @Nullable
     GroupSync sync() {
         return sync;
@@ -234,7 +239,7 @@ public final class Generation implements Closeable {
             keyspace.store().flush();
             return;
         }
-        Wal wal = Wal.require(keyspace.wal());
+        Wal wal = wal();
         try (RowView frozen = keyspace.store().checkpoint(Path.of(""))) {
             AppliedState state = StateRows.read(frozen, databases);
             if (state == null) {
@@ -454,9 +459,6 @@ public final class Generation implements Closeable {
             WalIdentity next,
             StepObserver steps)
             throws IOException {
-        if (!(keyspace.wal() instanceof Wal wal)) {
-            return this;
-        }
         if (isReplacingLog) {
             throw new StorageException(String.valueOf(keyspace.failure()));
         }
@@ -470,23 +472,22 @@ public final class Generation implements Closeable {
             keyspace.store().flushUrgently(); // otherwise a crash would leave the rows ahead of the new WAL
         }
         steps.at(Step.BEFORE_CUT);
-        wal.copyTo(FsDirectory.open(emptyLog(data, name)), position, streamDb, next);
+        wal().copyTo(FsDirectory.open(emptyLog(data, name)), position, streamDb, next);
         return withRenewedLog(data, options, steps);
     }
 
     /** Copies a failed WAL and verifies the copy. Nothing else changes, so readers can continue. */
     public void copyFailedLog(DataDirectory data, EngineOptions options) throws IOException {
-        if (keyspace.wal() instanceof Wal wal) {
-            Path copy = copied(data, name);
+        Wal wal = wal();
+        Path copy = copied(data, name);
+        LocalFiles.deleteRecursively(copy);
+        FsDirectory directory = FsDirectory.open(copy);
+        try {
+            wal.copyTo(directory, wal.end(), wal.streamDbAt(wal.end()), wal.identity());
+            ExaminedWal.of(directory, options.wal(), wal.floor());
+        } catch (IOException | RuntimeException e) {
             LocalFiles.deleteRecursively(copy);
-            FsDirectory directory = FsDirectory.open(copy);
-            try {
-                wal.copyTo(directory, wal.end(), wal.streamDbAt(wal.end()), wal.identity());
-                ExaminedWal.of(directory, options.wal(), wal.floor());
-            } catch (IOException | RuntimeException e) {
-                LocalFiles.deleteRecursively(copy);
-                throw e;
-            }
+            throw e;
         }
     }
 
@@ -495,9 +496,6 @@ public final class Generation implements Closeable {
      * longer be used.
      */
     public Generation withCopiedLog(DataDirectory data, EngineOptions options, StepObserver steps) throws IOException {
-        if (!keyspace.wal().isEnabled()) {
-            return this;
-        }
         if (isReplacingLog) {
             throw new StorageException(String.valueOf(keyspace.failure()));
         }
@@ -526,7 +524,7 @@ public final class Generation implements Closeable {
      * after a failure. Otherwise this generation must no longer be used.
      */
     public Generation withRenewedLog(DataDirectory data, EngineOptions options, StepObserver steps) throws IOException {
-        Wal wal = Wal.require(keyspace.wal());
+        Wal wal = wal();
         isReplacingLog = true;
         GroupSync running = sync;
         if (running != null) {
@@ -546,7 +544,7 @@ public final class Generation implements Closeable {
         }
         Wal cut = openRenewedLog(data, options, name);
         try {
-            cut.copySettingsFrom(wal);
+            wal.copySettingsTo(cut);
             steps.at(Step.AFTER_CUT);
             cut.floor(wal.floor());
             Generation renewed = running(data, options, name, keyspace.with(cut), image);
@@ -585,7 +583,7 @@ public final class Generation implements Closeable {
      * from the applied offset.
      */
     public Generation reopen(DataDirectory data, EngineOptions options) throws IOException {
-        Wal wal = Wal.require(keyspace.wal());
+        Wal wal = wal();
         long end = wal.end();
         Generation made = another(data, options, end, wal.streamDbAt(end), wal.identity(), name -> {
             keyspace.diskStore().linkPersisted(data.store(name));
@@ -604,8 +602,8 @@ public final class Generation implements Closeable {
             throws IOException {
         String made = data.newGeneration();
         try {
-            if (keyspace.wal() instanceof Wal wal && rows.link(made)) {
-                wal.copyTo(FsDirectory.open(data.wal(made)), position, streamDb, next);
+            if (rows.link(made)) {
+                wal().copyTo(FsDirectory.open(data.wal(made)), position, streamDb, next);
                 Divergence.First differs = keyspace.divergence().first();
                 if (differs != null && differs.offset() < position) { // the replay must make the same decisions
                     FsDirectory.open(data.generation(name))

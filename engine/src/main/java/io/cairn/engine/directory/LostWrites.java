@@ -1,6 +1,6 @@
 package io.cairn.engine.directory;
 
-import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.replay.WalTail;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.platform.files.LocalFiles;
@@ -75,19 +75,15 @@ public final class LostWrites implements WalTail.Changes, Closeable {
      * without parsing, because they may be malformed or too large for the heap. A failure does not prevent the
      * promotion.
      */
-    public static void keepUnapplied(DataDirectory data, Keyspace keyspace) {
-        if (!(keyspace.wal() instanceof Wal wal)) {
-            return;
-        }
-        WalIdentity own = keyspace.state().identity();
-        long applied = keyspace.state().offset();
+    public static void keepUnapplied(DataDirectory data, Wal wal, AppliedState state) {
+        WalIdentity own = state.identity();
+        long applied = state.offset();
         long end = wal.end();
         deleteUnfinished(data.cutOffWrites(), own, end);
         try (LostWrites writes = new LostWrites(data);
                 WalReader reader = wal.reader(applied)) {
             OutputStream to = writes.open();
-            to.write(RequestEncoder.encode(
-                    "SELECT", Integer.toString(Math.max(keyspace.state().streamDb(), 0))));
+            to.write(RequestEncoder.encode("SELECT", Integer.toString(Math.max(state.streamDb(), 0))));
             ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
             while (reader.read(buffer.clear()) > 0) {
                 to.write(buffer.array(), 0, buffer.position());
@@ -118,26 +114,24 @@ public final class LostWrites implements WalTail.Changes, Closeable {
      * Saves the writes that a full resynchronization is about to discard, or logs why that is not possible. A failure
      * does not prevent the resynchronization.
      *
-     * @param own replication ids of {@code keyspace}
-     * @param primary the primary's replication ids, or null if it did not report them
-     * @param snapshotId the primary's current replication id, which comes with every snapshot
+     * @param primary the primary's replication ids
+     * @param hasAllIds whether the primary has reported them; otherwise only the id of its snapshot is known
      */
     public static void keepBeforeFullResync(
-            DataDirectory data, Keyspace keyspace, WalIdentity own, @Nullable WalIdentity primary, String snapshotId) {
-        long end = keyspace.end();
-        long common = own.commonEnd(primary == null ? WalIdentity.of(snapshotId) : primary);
-        if (common >= end || (common < 0 && keyspace.state().allKeys() == 0)) {
+            DataDirectory data, Wal wal, AppliedState state, WalIdentity primary, boolean hasAllIds) {
+        WalIdentity own = state.identity();
+        long end = wal.end();
+        long common = own.commonEnd(primary);
+        if (!mayLoseWrites(state, common, end)) {
             return;
         }
         try {
-            if (!(keyspace.wal() instanceof Wal wal)) {
-                warnDiscarded("the WAL is disabled, so they cannot be saved", own, end);
-            } else if (common >= 0) {
+            if (common >= 0) {
                 if (common < wal.start()) {
                     warnDiscarded("those up to offset " + wal.start() + " are no longer in the WAL", own, end);
                 }
                 keep(data, wal, Math.max(common, wal.start()), own, "");
-            } else if (primary == null) {
+            } else if (!hasAllIds) {
                 warnDiscarded("grant +info to masteruser so that they can be identified", own, end);
                 keep(data, wal, Math.max(end - UNVERIFIED_MAX_BYTES, wal.start()), own, UNVERIFIED);
             } else {
@@ -146,6 +140,18 @@ public final class LostWrites implements WalTail.Changes, Closeable {
         } catch (IOException | RuntimeException e) {
             warnDiscarded("saving them failed: " + e, own, end);
         }
+    }
+
+    /** Logs that a full resynchronization is about to discard writes of a node without a WAL, if it may. */
+    public static void reportBeforeFullResync(AppliedState state, WalIdentity primary) {
+        WalIdentity own = state.identity();
+        if (mayLoseWrites(state, own.commonEnd(primary), state.offset())) {
+            warnDiscarded("the WAL is disabled, so they cannot be saved", own, state.offset());
+        }
+    }
+
+    private static boolean mayLoseWrites(AppliedState state, long commonEnd, long end) {
+        return commonEnd < end && (commonEnd >= 0 || state.allKeys() != 0);
     }
 
     private static void warnDiscarded(String detail, WalIdentity own, long end) {

@@ -7,7 +7,6 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.engine.keyspace.state.Divergence;
-import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
@@ -17,7 +16,6 @@ import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.platform.time.Stopwatch;
-import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -439,10 +437,7 @@ public final class CommandApplier {
     }
 
     private boolean isFromValkey(long end) {
-        Keyspace keyspace = batch.context().keyspace();
-        WalIdentity history = keyspace.wal() instanceof Wal wal
-                ? wal.identity()
-                : keyspace.state().identity();
+        WalIdentity history = batch.context().keyspace().wal().identity();
         return divergence().valkeyIds().wrote(history, end);
     }
 

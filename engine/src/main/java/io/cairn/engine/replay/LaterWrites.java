@@ -1,6 +1,5 @@
 package io.cairn.engine.replay;
 
-import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.wal.Wal;
 import java.io.IOException;
@@ -16,10 +15,7 @@ public final class LaterWrites {
     private LaterWrites() {}
 
     /** Returns false only if the WAL shows that nothing after an offset changes data. It reads at most 1 MiB. */
-    public static boolean mayExist(Keyspace keyspace, long offset) throws IOException {
-        if (!(keyspace.wal() instanceof Wal wal)) {
-            return true;
-        }
+    public static boolean mayExist(Wal wal, long offset) throws IOException {
         long end = wal.end();
         if (offset >= end) {
             return false;

@@ -646,8 +646,8 @@ public final class ReplicaFeeds {
      */
     void request(AckWaiters.Wanted wanted) {
         GroupSync sync = engine.sync();
-        if (wanted.local() && engine.wal() instanceof Wal wal && sync != null) {
-            watch(wal);
+        if (wanted.local() && sync != null) {
+            watch(sync.wal());
             sync.requestSync(wanted.offset());
         }
         if (wanted.replicas() > 0 && wanted.offset() > (wanted.synced() ? askedSyncedTo : askedTo)) {

@@ -153,8 +153,7 @@ final class SharedCheckpoints {
     /** Whether the current WAL continues a checkpoint, under the same replication ID. */
     private boolean isContinued(Shared shared) {
         CommitLog wal = engine.wal();
-        return wal.isEnabled()
-                && wal == shared.wal
+        return wal == shared.wal
                 && shared.offset() >= wal.intactFrom()
                 && shared.offset() <= engine.offset()
                 && shared.checkpoint

@@ -77,7 +77,14 @@ public final class Keyspace implements AutoCloseable {
             ReentrantLock commitLock) {
         this.liveSize = liveSize;
         this.store = store;
-        this.wal = wal instanceof Wal enabled ? enabled : new NoWal(state::offset);
+        if (wal instanceof Wal enabled) {
+            this.wal = enabled;
+            if (store instanceof DiskStore disk) {
+                disk.beforeFlush(() -> sync(enabled));
+            }
+        } else {
+            this.wal = new NoWal(state::offset, state::identity);
+        }
         this.state = state;
         this.versions = versions;
         this.commitLock = commitLock;
@@ -87,9 +94,6 @@ public final class Keyspace implements AutoCloseable {
         this.ids = new ReplicationIds(store, this.wal, state, stateRows, status, commitLock);
         this.earlyVersions = new EarlyVersions(store, versions, stateRows, status, commitLock);
         this.readPool = store instanceof DiskStore disk ? disk.readPool() : null;
-        if (wal instanceof Wal enabled && store instanceof DiskStore disk) {
-            disk.beforeFlush(() -> sync(enabled));
-        }
     }
 
     /** Syncs the WAL before a flush. Otherwise a power failure could leave the rows ahead of it and force a new WAL. */

@@ -20,7 +20,6 @@ import io.cairn.server.backup.archive.Moments;
 import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.backup.storage.Cancellation;
 import io.cairn.server.backup.storage.IoErrors;
-import io.cairn.wal.CommitLog;
 import io.cairn.wal.CorruptWalException;
 import io.cairn.wal.Pin;
 import io.cairn.wal.RecordClock;
@@ -83,6 +82,7 @@ final class Archiver {
     record Settings(long timeoutMillis, long maxBytes, long stallMillis) {}
 
     private final Engine engine;
+    private final Supplier<Wal> currentWal;
     private final Clock clock;
     private final Destination destination;
     private final Path workDir;
@@ -112,9 +112,18 @@ final class Archiver {
     private long flushFailed;
     private boolean isClaimRequested;
 
-    /** @param workDir the directory for its own files */
-    Archiver(Engine engine, Destination destination, Path workDir, Supplier<Settings> settings) {
+    /**
+     * @param currentWal supplies the engine's WAL, which a full resync or a rewind replaces
+     * @param workDir the directory for its own files
+     */
+    Archiver(
+            Engine engine,
+            Supplier<Wal> currentWal,
+            Destination destination,
+            Path workDir,
+            Supplier<Settings> settings) {
         this.engine = engine;
+        this.currentWal = currentWal;
         this.clock = engine.clock();
         this.sentNanos = clock.monotonicNanos();
         this.destination = destination;
@@ -130,14 +139,14 @@ final class Archiver {
             LOG.warn("the archiver's progress file is corrupt; starting a new archive history", e);
         }
         progress = known != null && known.place().equals(destination.place()) ? known : null;
-        hold(engine.wal());
+        hold(currentWal.get());
         thread.start();
     }
 
     /** Pins the unarchived WAL. This precedes any transfer, because the destination may block for a long time. */
-    private void hold(CommitLog log) {
+    private void hold(Wal wal) {
         Progress known = progress;
-        if (log instanceof Wal wal && known != null && known.continuesIn(wal)) {
+        if (known != null && known.continuesIn(wal)) {
             isPinned(wal, known.position());
         }
     }
@@ -280,8 +289,8 @@ final class Archiver {
     /** Fails unless the history passes through the checkpoint. */
     private Progress requireContinued(Checkpoint checkpoint, @Nullable Progress known) throws IOException {
         AppliedState state = checkpoint.state();
+        Wal wal = currentWal.get();
         if (known == null
-                || !(engine.wal() instanceof Wal wal)
                 || known.start() > state.offset()
                 || !known.continuesIn(wal)
                 || !wal.identity().isValid(state.identity().id(), state.offset())) {
@@ -317,7 +326,7 @@ final class Archiver {
      */
     synchronized void limit() {
         Pin held = pin;
-        CommitLog wal = engine.wal();
+        Wal wal = currentWal.get();
         if (held == null || pinned != wal) { // the offsets of different WALs are not comparable
             return;
         }
@@ -430,14 +439,14 @@ final class Archiver {
     private boolean round(boolean isFlush, boolean isClaim) throws IOException {
         // Read first: the rest of a replaced WAL is preserved before the new WAL appears.
         Keyspace keyspace = engine.keyspace();
-        CommitLog log = keyspace.wal();
-        hold(log);
-        boolean hasData = log.isEnabled() && (log.end() != 0 || engine.context().primary());
+        Wal wal = Wal.require(keyspace.wal()); // that of this keyspace, whose dialects describe it
+        hold(wal);
+        boolean hasData = wal.end() != 0 || engine.context().primary();
         if (isClaim) {
             if (!hasData) {
                 throw new IOException(NO_DATA);
             }
-            restart(Wal.require(log));
+            restart(wal);
         }
         if (!isOwner && (progress != null || hasData)) {
             destination.acquire(progress, stagedName(), () -> closed);
@@ -450,7 +459,6 @@ final class Archiver {
         if (!hasData) {
             return true;
         }
-        Wal wal = Wal.require(log);
         Progress known = progress;
         if (known == null
                 || !known.continuesIn(wal)

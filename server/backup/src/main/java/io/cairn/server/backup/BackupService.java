@@ -107,7 +107,13 @@ public final class BackupService implements AutoCloseable {
         this.version = version;
         this.workDir = engine.options().directory().resolve(WORK_DIR);
         this.destination = destination();
-        this.archiver = destination == null ? null : new Archiver(engine, destination, workDir, this::settings);
+        this.archiver =
+                destination == null ? null : new Archiver(engine, this::wal, destination, workDir, this::settings);
+    }
+
+    /** The current WAL. Without one, {@link #check} refuses an archive, and {@link #newCopy} a base backup. */
+    private Wal wal() {
+        return Wal.require(engine.wal());
     }
 
     private Archiver.Settings settings() {
@@ -169,8 +175,8 @@ public final class BackupService implements AutoCloseable {
     }
 
     private void replaced(Keyspace keyspace) {
-        if (archiver != null && keyspace.wal() instanceof Wal wal) {
-            archiver.replaced(wal, keyspace.dialects().history());
+        if (archiver != null) {
+            archiver.replaced(Wal.require(keyspace.wal()), keyspace.dialects().history());
         }
     }
 
@@ -237,6 +243,13 @@ public final class BackupService implements AutoCloseable {
         }
     }
 
+    private CheckpointCopy newCopy() throws IOException {
+        if (!engine.wal().isEnabled()) {
+            throw new IOException("a base backup needs the WAL, and this server runs with wal no: use SAVE");
+        }
+        return new CheckpointCopy(engine, this::wal, workDir, version, () -> closed);
+    }
+
     /** Takes a base backup to a directory or URL, or to the archive if that is null. */
     private Manifest take(@Nullable String location) throws IOException {
         if (closed) {
@@ -248,7 +261,7 @@ public final class BackupService implements AutoCloseable {
                 named == null || (destination instanceof ArchiveDestination own && own.isAt(named)) ? null : named;
         try {
             Files.createDirectories(workDir);
-            CheckpointCopy copy = new CheckpointCopy(engine, workDir, version, () -> closed);
+            CheckpointCopy copy = newCopy();
             Manifest base = elsewhere == null ? takeIntoArchive(copy) : takeStandalone(copy, elsewhere);
             if (elsewhere == null || archiver == null) { // a standalone backup must not hide a failing archive
                 last = base;

@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * Takes a base backup: verifies the files of a checkpoint, sends those that the destination lacks, then the manifest.
@@ -41,6 +42,7 @@ final class CheckpointCopy {
     }
 
     private final Engine engine;
+    private final Supplier<Wal> currentWal;
     private final Path workDir;
     private final String version;
     private final Cancellation cancellation;
@@ -48,20 +50,20 @@ final class CheckpointCopy {
     private long stepNanos = Stopwatch.nanos();
 
     /**
+     * @param currentWal supplies the engine's WAL, which a full resync or a rewind replaces
      * @param workDir a directory for temporary files
      * @param version the Cairn version
      */
-    CheckpointCopy(Engine engine, Path workDir, String version, Cancellation cancellation) {
+    CheckpointCopy(Engine engine, Supplier<Wal> currentWal, Path workDir, String version, Cancellation cancellation) {
         this.engine = engine;
+        this.currentWal = currentWal;
         this.workDir = workDir;
         this.version = version;
         this.cancellation = cancellation;
     }
 
     Manifest take(Destination destination, Placement placement) throws IOException {
-        if (!(engine.wal() instanceof Wal wal)) {
-            throw new IOException("a base backup needs the WAL, and this server runs with wal no: use SAVE");
-        }
+        Wal wal = currentWal.get();
         // A full resync may replace the store during the backup, and the new store reuses file names.
         Corruption corruption = engine.keyspace().corruption();
         Divergence divergence = engine.keyspace().divergence();

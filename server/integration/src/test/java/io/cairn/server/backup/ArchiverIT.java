@@ -21,6 +21,7 @@ import io.cairn.server.config.EngineSettings;
 import io.cairn.server.replay.FileCommands;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.S3Server;
+import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,7 +47,11 @@ final class ArchiverIT {
             Destination destination = new CommandDestination(
                     "touch began; until test -e go; do sleep 0.05; done", data, scratch, TransferTimeout.NONE);
             Archiver archiver = new Archiver(
-                    engine, destination, scratch, () -> new Archiver.Settings(0, Long.MAX_VALUE, stallMillis.get()));
+                    engine,
+                    () -> Wal.require(engine.wal()),
+                    destination,
+                    scratch,
+                    () -> new Archiver.Settings(0, Long.MAX_VALUE, stallMillis.get()));
             archiver.start();
             try {
                 Await.await("the command runs", () -> Files.exists(data.resolve("began")));

@@ -16,6 +16,7 @@ import io.cairn.server.command.Help;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.session.Session;
+import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
@@ -104,7 +105,8 @@ public final class GroupCommands {
         control();
         try {
             Keyspace keyspace = CommittableBatch.of(call.batch()).context().keyspace();
-            return Reply.integer(LaterWrites.mayExist(keyspace, call.integer(2)) ? 1 : 0);
+            Wal wal = Wal.require(keyspace.wal()); // every node of a group has one
+            return Reply.integer(LaterWrites.mayExist(wal, call.integer(2)) ? 1 : 0);
         } catch (IOException e) {
             throw new CommandException("ERR cannot read the WAL: " + e.getMessage());
         }

@@ -10,7 +10,6 @@ import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.server.search.lucene.Resources;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.Pin;
-import io.cairn.wal.Wal;
 import io.cairn.wal.WalTruncatedException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -135,9 +134,9 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
         }
         pin = null;
         pinned = log;
-        while (pin == null && log instanceof Wal wal) {
+        while (pin == null && log != null) {
             try {
-                pin = wal.pin(wal.start());
+                pin = log.pin(log.start());
             } catch (WalTruncatedException e) {
                 LOG.debug("retention has moved the start of the WAL; pinning it again", e);
             }
