@@ -60,7 +60,7 @@ final class Downloads {
             return Capabilities.SNAPSHOT_CHUNKS + ":" + download.token() + ":"
                     + download.position().encode();
         }
-        return context.engine().options().log() ? Capabilities.SNAPSHOT_CHUNKS : null;
+        return context.hasWal() ? Capabilities.SNAPSHOT_CHUNKS : null;
     }
 
     /** Whether part of the snapshot at this replication ID and offset has been received. */

@@ -34,4 +34,9 @@ public record LinkContext(
     Clock clock() {
         return engine.clock();
     }
+
+    /** Whether this node has a WAL, without which it can neither rewind nor spool the stream. */
+    boolean hasWal() {
+        return engine.options().log();
+    }
 }

@@ -26,7 +26,7 @@ final class LinkQuorum {
     private final Engine engine;
     private final Voter voter;
     private final String address;
-    private final @Nullable Report donor;
+    private @Nullable Report donor; // set before the link starts
     private volatile @Nullable Report source;
     private volatile @Nullable String refusal;
     private volatile Greeting.@Nullable Role role; // that the other node had in the last handshake
@@ -41,12 +41,15 @@ final class LinkQuorum {
     private long confirmed;
     private long probe; // received on this connection and not yet echoed, or 0
 
-    /** @param donor if this node is a candidate that fetches a WAL, the report of the node that has it */
-    LinkQuorum(Engine engine, Voter voter, String host, int port, @Nullable Report donor) {
+    LinkQuorum(Engine engine, Voter voter, String host, int port) {
         this.engine = engine;
         this.voter = voter;
         this.address = host.replaceAll("[^!-~]", "?") + ":" + port;
-        this.donor = donor;
+    }
+
+    /** Declares that this node is a candidate that fetches the WAL of the node with this report. */
+    void fetchFrom(Report other) {
+        donor = other;
     }
 
     /** Whether this node is a candidate that fetches a WAL over this link. */

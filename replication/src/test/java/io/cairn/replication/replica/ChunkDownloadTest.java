@@ -84,7 +84,7 @@ class ChunkDownloadTest {
     private final StringBuilder sent = new StringBuilder();
 
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
-    private final Logger logger = (Logger) LoggerFactory.getLogger(ReplicaLink.class);
+    private final Logger logger = (Logger) LoggerFactory.getLogger(ReplicaLink.class.getPackageName());
 
     @TempDir(factory = MemoryTempDir.class)
     private Path path;

@@ -1,0 +1,194 @@
+package io.cairn.replication.replica;
+
+import io.cairn.engine.Engine;
+import io.cairn.replication.quorum.Voter;
+import io.cairn.wal.WalIdentity;
+import java.io.IOException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The phase of a {@link ReplicaLink} from the {@link Handshake} to the reply to PSYNC. It ends in a partial resync, a
+ * {@link FullResync}, a rewind or a disconnection.
+ *
+ * <p><i>Confined to the link thread.</i>
+ */
+final class Negotiation {
+    private static final Logger LOG = LoggerFactory.getLogger(Negotiation.class);
+
+    private final LinkContext context;
+    private final Engine engine;
+    private final LinkConnection link;
+    private final LinkControl control;
+    private final Streaming streaming;
+    private final FullResync fullResync;
+    private final Consumer<String> historyChanged;
+
+    private TakeOver takeOver = new TakeOver(null);
+    private @Nullable Handshake handshake;
+    private long handshakeMillis;
+
+    Negotiation(
+            LinkContext context,
+            LinkConnection link,
+            LinkControl control,
+            Streaming streaming,
+            FullResync fullResync,
+            Consumer<String> historyChanged) {
+        this.context = context;
+        this.engine = context.engine();
+        this.link = link;
+        this.control = control;
+        this.streaming = streaming;
+        this.fullResync = fullResync;
+        this.historyChanged = historyChanged;
+    }
+
+    void askToTakeOver(@Nullable TakeOverListener successor) {
+        takeOver = new TakeOver(successor);
+    }
+
+    // ---- handshake
+
+    /** Starts the handshake on a new connection. */
+    void begin(long now) {
+        handshakeMillis = now;
+        Handshake begun = new Handshake(
+                context.settings().get(),
+                engine.identity(),
+                engine.offset(),
+                link.quorum.greeting(),
+                fullResync.capability(),
+                context.hasWal());
+        if (fullResync.wantsSecondConnection() && !takeOver.isWanted()) {
+            begun.offerSecondConnection();
+        }
+        handshake = begun;
+        link.enter(LinkState.HANDSHAKE, "connected");
+        link.send(begun.ping());
+    }
+
+    void disconnected() {
+        handshake = null;
+    }
+
+    /** Handles a reply in the state HANDSHAKE. */
+    void handshakeAnswered(String line) throws IOException, Handshake.RefusedException {
+        Handshake current = handshake;
+        if (current == null) {
+            return; // the link was stopped at the end of the handshake, and is about to disconnect
+        }
+        current.answered(line).forEach(link::send);
+        if (current.isDone()) {
+            handshake = null;
+            if (mayFollow(current)) {
+                follow(current);
+            }
+        }
+    }
+
+    /** Applies the failover protocol to a completed handshake, and disconnects unless this node may synchronize. */
+    private boolean mayFollow(Handshake completed) {
+        takeOver.greeted(completed.reply());
+        if (takeOver.isWanted() || link.isStopped()) {
+            return !link.isStopped();
+        }
+        Voter.Decision decision = link.quorum.meet(completed.reply(), completed.relation());
+        switch (decision) {
+            case FOLLOW -> {}
+            case REPORT -> control.reconnect("the primary needs this node's new report");
+            case WAIT -> control.disconnect("the primary cannot serve replicas yet");
+            case REFUSE -> {
+                LOG.warn("refusing to replicate primary={} reason=\"{}\"", link.address(), link.quorum.refusal());
+                control.disconnect("the primary may lack acknowledged writes");
+            }
+        }
+        return decision == Voter.Decision.FOLLOW;
+    }
+
+    private void follow(Handshake completed) {
+        PrimaryDialects dialects = completed.dialects();
+        link.primary(new PrimaryInfo(
+                completed.primaryIds(),
+                completed.primaryOffset(),
+                dialects,
+                completed.isWithCairn(),
+                completed.isWithValkey(),
+                handshakeMillis));
+        streaming.negotiated(completed);
+        if (!link.quorum.isFetching()
+                && dialects.mayDiffer(engine.keyspace().dialects().history(), engine.offset())) {
+            LOG.warn("the primary runs an earlier release, and may have misread JSON commands from Redis");
+            link.policy.requireFullResync();
+        }
+        long commonOffset = link.policy.mayRewind() && context.hasWal() ? completed.divergenceOffset() : -1;
+        if (commonOffset >= 0) {
+            rewind(commonOffset);
+        } else {
+            sendPsync(completed.id());
+        }
+    }
+
+    // ---- rewind
+
+    /** Discards, in the background, the writes that the primary does not have, so that a partial resync is possible. */
+    private void rewind(long commonOffset) {
+        control.disconnect("the primary does not have this node's writes after offset " + commonOffset);
+        link.enter(LinkState.GO_BACK, "offset=" + commonOffset);
+        historyChanged.accept("this node is rewinding to offset " + commonOffset);
+        context.snapshots().execute(new RewindTask(context, commonOffset, link::isFollowed, this::rewindFinished));
+    }
+
+    private void rewindFinished(boolean done) {
+        if (link.state() == LinkState.GO_BACK) {
+            link.policy.rewindFinished(done);
+            link.enter(LinkState.CONNECT, done ? "rewind completed" : "cannot rewind");
+            control.connect();
+        }
+    }
+
+    // ---- PSYNC
+
+    private void sendPsync(String id) {
+        link.enter(LinkState.PSYNC, "handshake done");
+        link.send(
+                takeOver.isWanted()
+                        ? takeOver.request(engine.identity(), engine.offset())
+                        : link.policy.psync(id, engine.offset()));
+    }
+
+    /** Handles a reply in the state PSYNC. */
+    void psyncAnswered(String line) throws IOException, Handshake.RefusedException {
+        // The next attempt finds the common offset.
+        if (takeOver.isAnswered(line) && (!line.startsWith("+CONTINUE") || link.quorum.isInGroup())) {
+            control.disconnect("replica replied to PSYNC FAILOVER with " + line);
+            return;
+        }
+        switch (PsyncReply.of(line)) {
+            case CONTINUE -> partialResync(line.contains(" ") ? PrimaryHistory.ids(line) : null);
+            case FULL_RESYNC -> fullResync.begin(SnapshotPoint.of(line));
+            case SECOND_CONNECTION -> fullResync.beginDualChannel(line);
+            case TRY_LATER -> control.disconnect("primary replied to PSYNC with " + line);
+            case UNSUPPORTED -> {
+                LOG.warn("primary does not support PSYNC, sending SYNC primary={} answer=\"{}\"", link.address(), line);
+                fullResync.beginWithoutPsync();
+                link.send(Handshake.command("SYNC"));
+            }
+        }
+    }
+
+    private void partialResync(@Nullable WalIdentity primary) throws IOException {
+        if (primary != null && !primary.id().equals(engine.identity().id())) {
+            if (!engine.adopt(primary, link::isFollowed)) {
+                return;
+            }
+            historyChanged.accept("primary continues under id " + primary.id());
+        }
+        fullResync.notNeeded();
+        streaming.targetOffset(link.primary().offset());
+        link.statistics.partialResyncCompleted();
+        control.goOnline("partial resynchronization");
+    }
+}
