@@ -324,11 +324,11 @@ public final class Engine implements Closeable {
      * Adopts the replication ID under which the primary continues this node's history ({@code +CONTINUE id}).
      *
      * @param primary the primary's current ID and the former IDs that it reported
-     * @param isWanted evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
-     * @return false if {@code isWanted} returned false; nothing has been changed in that case
+     * @param mayProceed evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
+     * @return false if {@code mayProceed} returned false; nothing has been changed in that case
      */
-    public boolean adopt(WalIdentity primary, BooleanSupplier isWanted) {
-        return history.adopt(primary, isWanted);
+    public boolean adopt(WalIdentity primary, BooleanSupplier mayProceed) {
+        return history.adopt(primary, mayProceed);
     }
 
     /** Switches to a new replication ID without a secondary ID, so that no replica can partially resync. */
@@ -387,12 +387,12 @@ public final class Engine implements Closeable {
      * known to continue it.
      *
      * @param primary the primary's replication ids, or null if it did not report them
-     * @param isWanted evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
-     * @return false if {@code isWanted} returned false; the received data is discarded in that case
+     * @param mayProceed evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
+     * @return false if {@code mayProceed} returned false; the received data is discarded in that case
      */
-    public boolean install(Staging staging, @Nullable WalIdentity primary, BooleanSupplier isWanted)
+    public boolean install(Staging staging, @Nullable WalIdentity primary, BooleanSupplier mayProceed)
             throws IOException {
-        return replacer.install(staging, primary, isWanted, janitor.diskEvictor());
+        return replacer.install(staging, primary, mayProceed, janitor.diskEvictor());
     }
 
     /**
@@ -417,11 +417,11 @@ public final class Engine implements Closeable {
      * earlier checkpoint and the WAL is replayed up to the offset. A crash leaves either the old or the new state.
      * Nothing may be appended to the WAL during the call.
      *
-     * @param isWanted evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
-     * @return false if {@code isWanted} returned false or no checkpoint is old enough; the data is unchanged then
+     * @param mayProceed evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
+     * @return false if {@code mayProceed} returned false or no checkpoint is old enough; the data is unchanged then
      */
-    public boolean rewind(long parting, BooleanSupplier isWanted) throws IOException {
-        return replacer.rewind(parting, isWanted);
+    public boolean rewind(long commonOffset, BooleanSupplier mayProceed) throws IOException {
+        return replacer.rewind(commonOffset, mayProceed);
     }
 
     /**

@@ -84,12 +84,12 @@ final class KeyspaceReplacer {
         }
     }
 
-    boolean install(Staging staging, @Nullable WalIdentity primary, BooleanSupplier isWanted, DiskEvictor eviction)
+    boolean install(Staging staging, @Nullable WalIdentity primary, BooleanSupplier mayProceed, DiskEvictor eviction)
             throws IOException {
         try (staging) {
-            return install(loaded(staging), staging.accesses(), eviction, isWanted, (next, detached) -> {
+            return install(loaded(staging), staging.accesses(), eviction, mayProceed, (next, detached) -> {
                 Replay.all(detached, executor);
-                if (isWanted.getAsBoolean()) {
+                if (mayProceed.getAsBoolean()) {
                     keepLocalWrites(next.keyspace(), primary);
                 }
             });
@@ -116,7 +116,7 @@ final class KeyspaceReplacer {
             Generation next,
             ReceivedAccesses accesses,
             DiskEvictor eviction,
-            BooleanSupplier isWanted,
+            BooleanSupplier mayProceed,
             Preparation preparation)
             throws IOException {
         Runnable[] adoptAccesses = new Runnable[1];
@@ -124,7 +124,7 @@ final class KeyspaceReplacer {
             predecessors.clear();
             adoptAccesses[0].run();
         };
-        return install(next, isWanted, onSwitch, (loaded, detached) -> {
+        return install(next, mayProceed, onSwitch, (loaded, detached) -> {
             adoptAccesses[0] =
                     eviction.prepareAccesses(accesses, loaded.keyspace().state().allKeys());
             accesses.delete();
@@ -173,7 +173,7 @@ final class KeyspaceReplacer {
         void of(Generation next, EngineContext detached) throws IOException;
     }
 
-    private boolean install(Generation next, BooleanSupplier isWanted, Preparation preparation) throws IOException {
+    private boolean install(Generation next, BooleanSupplier mayProceed, Preparation preparation) throws IOException {
         String previous = active.generation().name();
         Runnable onSwitch = () -> {
             predecessors.addLast(previous);
@@ -181,7 +181,7 @@ final class KeyspaceReplacer {
                 predecessors.removeFirst();
             }
         };
-        return install(next, isWanted, onSwitch, preparation);
+        return install(next, mayProceed, onSwitch, preparation);
     }
 
     List<String> lineage() {
@@ -190,13 +190,13 @@ final class KeyspaceReplacer {
     }
 
     /** Returns whether the generation was installed. If this throws an exception, the old one is still in use. */
-    private boolean install(Generation next, BooleanSupplier isWanted, Runnable onSwitch, Preparation preparation)
+    private boolean install(Generation next, BooleanSupplier mayProceed, Runnable onSwitch, Preparation preparation)
             throws IOException {
         Generation[] old = new Generation[1];
         try {
             prepare(next, preparation);
             active.exclusively(() -> {
-                if (isWanted.getAsBoolean()) {
+                if (mayProceed.getAsBoolean()) {
                     old[0] = active.generation();
                     active.switchTo(next);
                     applier.resume();
@@ -273,19 +273,19 @@ final class KeyspaceReplacer {
         }
     }
 
-    synchronized boolean rewind(long parting, BooleanSupplier isWanted) throws IOException {
-        if (parting < active.wal().start() || parting >= active.wal().end()) {
+    synchronized boolean rewind(long commonOffset, BooleanSupplier mayProceed) throws IOException {
+        if (commonOffset < active.wal().start() || commonOffset >= active.wal().end()) {
             return false; // this includes a node without a WAL, whose log is always empty
         }
         Wal wal = active.generation().wal();
         long end = wal.end();
-        WalTail tail = LostWrites.keep(data, wal, parting, active.identity());
+        WalTail tail = LostWrites.keep(data, wal, commonOffset, active.identity());
         WalIdentity next = active.identity().cutAt(tail.position());
-        boolean isRolledBack = cutUnchanged(tail, next, isWanted);
+        boolean isRolledBack = cutUnchanged(tail, next, mayProceed);
         if (!isRolledBack) {
             Generation earlier = active.generation().earlier(data, options, tail.position(), tail.db(), next);
             isRolledBack =
-                    earlier != null && install(earlier, isWanted, (rows, detached) -> Replay.all(detached, executor));
+                    earlier != null && install(earlier, mayProceed, (rows, detached) -> Replay.all(detached, executor));
         }
         if (isRolledBack) {
             LOG.info(
@@ -304,13 +304,13 @@ final class KeyspaceReplacer {
     }
 
     /** Truncates the WAL if that is sufficient, which is when the applied part of the tail changed no data. */
-    private boolean cutUnchanged(WalTail tail, WalIdentity next, BooleanSupplier isWanted) {
+    private boolean cutUnchanged(WalTail tail, WalIdentity next, BooleanSupplier mayProceed) {
         long position = tail.position();
         boolean[] isCut = new boolean[1];
         active.exclusively(() -> {
             Image image = active.generation().image();
             boolean isEnough = active.applied() <= tail.unchangedTo() && (image == null || image.offset() <= position);
-            if (isEnough && isWanted.getAsBoolean()) {
+            if (isEnough && mayProceed.getAsBoolean()) {
                 active.cutLog(
                         () -> active.generation().cutLog(data, options, position, tail.db(), next, context.steps()));
                 context.announcedTo(-1);
@@ -353,13 +353,13 @@ final class KeyspaceReplacer {
         return true;
     }
 
-    /** Installs other keys under an unrelated replication ID, unless {@code isWanted} returns false. */
-    void replaceWithCopy(InitialData keys, DiskEvictor eviction, BooleanSupplier isWanted, Preparation preparation)
+    /** Installs other keys under an unrelated replication ID, unless {@code mayProceed} returns false. */
+    void replaceWithCopy(InitialData keys, DiskEvictor eviction, BooleanSupplier mayProceed, Preparation preparation)
             throws IOException {
         Keyspace old = active.keyspace();
         try (Staging staging = stage(options.newId().get(), active.offset() + 1)) {
             keys.into(staging.keepingAccesses(context.settings().usageForm()).sink());
-            install(staging.finish(), staging.accesses(), eviction, isWanted, preparation);
+            install(staging.finish(), staging.accesses(), eviction, mayProceed, preparation);
         } finally {
             if (active.keyspace() != old) {
                 onRenewal.run();

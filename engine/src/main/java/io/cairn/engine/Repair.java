@@ -121,14 +121,14 @@ public final class Repair {
             throws IOException {
         Keyspace keyspace = corrupt.keyspace();
         AppliedState state = keyspace.state();
-        BooleanSupplier isWanted = () -> !closed && !active.isReplica() && active.keyspace() == keyspace;
+        BooleanSupplier mayProceed = () -> !closed && !active.isReplica() && active.keyspace() == keyspace;
         Losses losses = new Losses(state.hasSlots());
         String report = "repair-" + corrupt.name() + ".txt";
         long[] lostKeys = new long[1];
         AtomicReference<Generation> repaired = new AtomicReference<>(corrupt);
         BooleanSupplier isInstalled = () -> active.generation() != corrupt && active.generation() == repaired.get();
         ReadableKeys keys =
-                new ReadableKeys(rows, state, AccessSource.of(context), losses, () -> !isWanted.getAsBoolean());
+                new ReadableKeys(rows, state, AccessSource.of(context), losses, () -> !mayProceed.getAsBoolean());
         try {
             replacer.replaceWithCopy(
                     sink -> {
@@ -136,7 +136,7 @@ public final class Repair {
                         rows.close(); // the new store needs the memory of the caches
                     },
                     eviction,
-                    isWanted,
+                    mayProceed,
                     (copy, detached) -> {
                         repaired.set(copy);
                         long copied = copy.keyspace().state().allKeys();

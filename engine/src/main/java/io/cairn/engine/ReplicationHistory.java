@@ -96,7 +96,8 @@ final class ReplicationHistory {
             if (isFullyApplied) {
                 context.keyspace().ids().replace(next, context.steps());
             } else {
-                LostWrites.keepUnapplied(data, active.generation().wal(), context.keyspace().state());
+                LostWrites.keepUnapplied(
+                        data, active.generation().wal(), context.keyspace().state());
                 active.cutLog(() -> active.generation().cutAtApplied(data, options, next, context.steps()));
             }
             context.keyspace().dialects().lead(active.offset()); // at the first write, it would disconnect the replicas
@@ -152,10 +153,10 @@ final class ReplicationHistory {
         }
     }
 
-    boolean adopt(WalIdentity primary, BooleanSupplier isWanted) {
+    boolean adopt(WalIdentity primary, BooleanSupplier mayProceed) {
         boolean[] adopted = new boolean[1];
         active.exclusively(() -> {
-            if (!isWanted.getAsBoolean()) {
+            if (!mayProceed.getAsBoolean()) {
                 return;
             }
             adopted[0] = true;

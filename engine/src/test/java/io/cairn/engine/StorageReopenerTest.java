@@ -164,16 +164,16 @@ class StorageReopenerTest {
     void completesARewindThatFailedAfterItClosedTheWal(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
             run(engine, 0, "SET", "logged", "2");
-            long parting = engine.offset();
+            long commonOffset = engine.offset();
             CommittableBatch batch = new CommittableBatch(engine.context(), true);
             batch.begin(NOW);
             batch.logOutOfBand("PING".getBytes(US_ASCII));
             batch.commit();
             engine.follow();
             faults.add(Step.AFTER_CUT);
-            assertThrows(StorageException.class, () -> engine.rewind(parting, () -> true));
+            assertThrows(StorageException.class, () -> engine.rewind(commonOffset, () -> true));
             engine.renew();
-            assertEquals(parting, engine.offset());
+            assertEquals(commonOffset, engine.offset());
             engine.promote();
             assertWritable(engine, Map.of("0:logged", "2"));
         }

@@ -34,7 +34,7 @@ final class LinkOutage {
             return;
         }
         LinkState state = link.state();
-        boolean isResyncing = state == LinkState.TRANSFER || state == LinkState.INSTALL || state == LinkState.GO_BACK;
+        boolean isResyncing = state == LinkState.TRANSFER || state == LinkState.INSTALL || state == LinkState.REWIND;
         boolean isConnecting =
                 state == LinkState.CONNECT || state == LinkState.CONNECTING || state == LinkState.HANDSHAKE;
         boolean isOver = link != sampledLink || isResyncing || offset != sampledOffset || link.counts();

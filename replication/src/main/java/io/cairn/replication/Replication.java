@@ -9,9 +9,9 @@ import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.quorum.Address;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Epoch;
-import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.Membership;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.replication.quorum.VoterState;
@@ -152,18 +152,18 @@ public final class Replication {
     }
 
     /**
-     * Handles the greeting of a node that connects to this one, and returns the reply.
+     * Handles the hello of a node that connects to this one, and returns the reply.
      *
      * @param address where that node accepts connections
      */
-    public Greeting greet(Greeting greeting, Address address) {
-        Greeting reply = leader.greet(greeting, address);
+    public QuorumHello answerHello(QuorumHello hello, Address address) {
+        QuorumHello reply = leader.answerHello(hello, address);
         if (reply != null) {
             return reply;
         }
         ReplicaLink current = link;
         boolean isUp = current != null && current.state() == LinkState.CONNECTED;
-        return voter.greeting(isUp ? Greeting.Role.REPLICA : Greeting.Role.DISCONNECTED);
+        return voter.hello(isUp ? QuorumHello.Role.REPLICA : QuorumHello.Role.DISCONNECTED);
     }
 
     /** The replicas of this node. */
@@ -226,14 +226,14 @@ public final class Replication {
         if (engine.isReplica() || engine.storageWatch().stepDownMillis() < STEP_DOWN_MILLIS) {
             return false;
         }
-        List<ReplicaFeed> sound =
+        List<ReplicaFeed> healthy =
                 feeds.all().stream().filter(ReplicaFeed::canLead).toList();
         Report own = voter.report();
         Membership membership = own.membership();
         if (!own.isSynchronous() || membership == null) {
-            return !sound.isEmpty();
+            return !healthy.isEmpty();
         }
-        return membership.canDoWith(sound.stream()
+        return membership.hasQuorumAmong(healthy.stream()
                 .map(ReplicaFeed::quorum)
                 .filter(replica -> replica != null && replica.eligibility() == Eligibility.ELIGIBLE)
                 .map(replica -> Objects.requireNonNull(replica).report().node())

@@ -180,7 +180,7 @@ public final class DirectoryCheck {
 
     private @Nullable RowView openStore(Path directory) throws IOException {
         InspectedStore store = InspectedStore.open(directory);
-        boolean isSound = false;
+        boolean isHealthy = false;
         try {
             long errors = report.errors();
             List<Path> files = store.files();
@@ -198,10 +198,10 @@ public final class DirectoryCheck {
             if (store.completeFlush()) {
                 report.note("A crash interrupted a flush, which the next start completes. Its rows were checked too.");
             }
-            isSound = true;
+            isHealthy = true;
             return store;
         } finally {
-            if (!isSound) {
+            if (!isHealthy) {
                 store.close();
             }
         }

@@ -15,7 +15,7 @@ public record Finding(Kind kind, String where, String problem) {
         CORRUPT_FILE(
                 true,
                 "Keep a copy of the directory and check the disk. Then restore a backup into an empty directory"
-                        + " (cairn backup restore), or start with an empty directory as a replica of a sound node."
+                        + " (cairn backup restore), or start with an empty directory as a replica of a healthy node."
                         + " Without either, copy the readable keys with cairn salvage."),
         /** A WAL segment is corrupt, but the rows already contain all its changes. */
         CORRUPT_OLD_WAL(
@@ -27,7 +27,7 @@ public record Finding(Kind kind, String where, String problem) {
         INCONSISTENT(
                 true,
                 "Keep a copy of the directory and report this as a bug. Then start with an empty directory as a replica"
-                        + " of a sound node, or restore a backup (cairn backup restore). If there is neither, delete the"
+                        + " of a healthy node, or restore a backup (cairn backup restore). If there is neither, delete the"
                         + " named keys, run SAVE, and load the RDB file into an empty directory (cairn load)."),
         /** Rows that nothing refers to and that no garbage marker covers. */
         ORPHANED(

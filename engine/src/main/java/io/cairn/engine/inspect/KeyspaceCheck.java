@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * database or slot, the expiry index, that heads and value rows are paired, and that every element row belongs to
  * exactly one key or to marked garbage.
  *
- * <p>The expiry index and the element rows are compared with the keys by a {@link MultisetHash}, so a sound keyspace is
+ * <p>The expiry index and the element rows are compared with the keys by a {@link MultisetHash}, so a healthy keyspace is
  * read in order and once. Only a mismatch causes the slower search that names the rows.
  *
  * <p><i>Confined to the calling thread; {@link #progress} may be called from any thread.</i>

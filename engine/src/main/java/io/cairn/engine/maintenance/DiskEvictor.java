@@ -265,17 +265,17 @@ public final class DiskEvictor {
             if (!isEvicting) {
                 sweep(settings).pause();
             }
-            boolean isStuck = isEvicting
+            boolean isStalled = isEvicting
                     && sweep(settings).isFruitless()
                     && !keyspace.corruption().files().isEmpty();
             // Otherwise writers would be admitted for as long as their own keys can be evicted.
             double unreadableShare = (double) Math.min(sweep(settings).unreadableKeys(), eligibleKeys)
                     / Math.max(1, keyspace.state().allKeys());
-            isRestUnreadable = isStuck || unreadableShare * size.bytes() > limit;
+            isRestUnreadable = isStalled || unreadableShare * size.bytes() > limit;
             throttles = excess <= 0 || (eligibleKeys > 0 && !isRestUnreadable);
             long room = room(size, limit);
             size.pace(size.growth() + room, room + slack >= 0 ? size.growth() + room + slack : maxGrowth);
-            return isEvicting && !isStuck;
+            return isEvicting && !isStalled;
         } finally {
             if (!throttles) {
                 size.pace(Long.MAX_VALUE, Long.MAX_VALUE);

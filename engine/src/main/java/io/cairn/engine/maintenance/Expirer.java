@@ -68,19 +68,19 @@ final class Expirer {
     private static final byte[] INDEX_END = {(byte) 0x80};
 
     private static final long NO_VERSION = -1;
-    private static final int KEYS_PER_TURN = 256;
+    private static final int KEYS_PER_BATCH = 256;
     private static final long BEHIND_MILLIS = 500;
 
     private static final byte[] HDEL = "HDEL".getBytes(StandardCharsets.US_ASCII);
 
     /**
      * Bounds on the hash fields deleted per batch. The actual number adapts so that a batch takes about
-     * {@code TURN_NANOS}.
+     * {@code BATCH_NANOS}.
      */
     private static final int MIN_FIELDS = 256;
 
     private static final int MAX_FIELDS = 16_384;
-    private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
+    private static final long BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
 
     private record ExpiredKey(long atMillis, int namespace, boolean ofFields, byte[] key) {}
 
@@ -164,7 +164,7 @@ final class Expirer {
                     if (own.nextMillis > now && context.expiresAndEvicts() && context.failure() == null) {
                         return true; // a pass has found nothing
                     }
-                    LockSupport.parkNanos(TURN_NANOS); // keys may be locked, or clients paused
+                    LockSupport.parkNanos(BATCH_NANOS); // keys may be locked, or clients paused
                 }
             }
             return !context.primary();
@@ -198,7 +198,7 @@ final class Expirer {
                 return false; // the node became a replica or was paused after the previous batch
             }
             List<ExpiredKey> stale = new ArrayList<>();
-            deleteKeys(batch, KEYS_PER_TURN, stale);
+            deleteKeys(batch, KEYS_PER_BATCH, stale);
             behind = keysLeft.get() > 0 && now - dueSinceMillis > BEHIND_MILLIS;
             deleteFields(now, stale);
             if (!stale.isEmpty()) {
@@ -294,7 +294,8 @@ final class Expirer {
 
     /** The entries that the next batch will process. */
     private List<ExpiredKey> nextEntries() {
-        return Stream.concat(keys.stream().limit(KEYS_PER_TURN), hashes.stream().limit(KEYS_PER_TURN))
+        return Stream.concat(
+                        keys.stream().limit(KEYS_PER_BATCH), hashes.stream().limit(KEYS_PER_BATCH))
                 .toList();
     }
 
@@ -357,7 +358,7 @@ final class Expirer {
         fieldsLeft = fieldsPerBatch;
         long startNanos = Stopwatch.nanos();
         AppliedState state = context.keyspace().state();
-        for (int i = 0; i < KEYS_PER_TURN && fieldsLeft > 0 && !hashes.isEmpty(); i++) {
+        for (int i = 0; i < KEYS_PER_BATCH && fieldsLeft > 0 && !hashes.isEmpty(); i++) {
             if (i > 0 && batch.needs().isFull()) {
                 break;
             }
@@ -404,7 +405,7 @@ final class Expirer {
 
     /** Sizes the next batch so that it takes about the target time. */
     private void adapt(long nanos) {
-        long fitting = fieldsPerBatch * TURN_NANOS / Math.max(1, nanos);
+        long fitting = fieldsPerBatch * BATCH_NANOS / Math.max(1, nanos);
         fieldsPerBatch = (int) Math.max(MIN_FIELDS, Math.min(MAX_FIELDS, fitting));
     }
 

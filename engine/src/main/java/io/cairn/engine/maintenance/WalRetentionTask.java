@@ -56,10 +56,10 @@ final class WalRetentionTask {
         if (!(keyspace.wal() instanceof Wal wal) || wal.failure() != null) {
             return;
         }
-        boolean isSound = keyspace.failure() == null; // trim even after a failure, which may be due to a full disk
-        if (isSound && options.memory()) {
+        boolean isHealthy = keyspace.failure() == null; // trim even after a failure, which may be due to a full disk
+        if (isHealthy && options.memory()) {
             keepMemory(keyspace, wal.retentionBytes());
-        } else if (isSound && isFlushDue(keyspace)) {
+        } else if (isHealthy && isFlushDue(keyspace)) {
             retain(keyspace, wal); // first, because the flush may take long
             flushedMillis = context.clock().monotonicMillis();
             flush(keyspace);

@@ -32,8 +32,8 @@ public final class Capabilities {
     public static final String BACKUP_FOLLOWER = "backup-follower";
 
     /**
-     * The prefix of a capability that carries the replica's greeting in the failover protocol. A primary that supports
-     * the protocol replies with {@link #QUORUM_REPLY} and its own greeting.
+     * The prefix of a capability that carries the replica's hello in the failover protocol. A primary that supports
+     * the protocol replies with {@link #QUORUM_REPLY} and its own hello.
      */
     public static final String QUORUM = "quorum:";
 

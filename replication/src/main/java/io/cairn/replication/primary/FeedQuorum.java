@@ -5,8 +5,8 @@ import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Follower;
-import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Report;
 import io.cairn.wal.Wal;
 import org.jspecify.annotations.Nullable;
@@ -36,10 +36,10 @@ public final class FeedQuorum {
     private long sentProbe;
 
     /** @param probes null if the replica does not support probes */
-    FeedQuorum(Leader leader, Greeting greeting, PeerChannel peer, Wal wal, @Nullable ReadProbes probes) {
+    FeedQuorum(Leader leader, QuorumHello hello, PeerChannel peer, Wal wal, @Nullable ReadProbes probes) {
         this.probes = probes;
         this.leader = leader;
-        this.follower = leader.attach(greeting);
+        this.follower = leader.attach(hello);
         this.peer = peer;
         this.wal = wal;
     }

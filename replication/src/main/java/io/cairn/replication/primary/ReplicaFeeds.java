@@ -11,8 +11,8 @@ import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
-import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.snapshot.rdb.RdbHeader;
@@ -276,9 +276,9 @@ public final class ReplicaFeeds {
      */
     private boolean attach(ReplicaFeed feed, Wal wal) {
         Leader primary = leader;
-        Greeting greeting = feed.hello().greeting();
+        QuorumHello quorumHello = feed.hello().quorumHello();
         if (primary == null
-                || greeting == null
+                || quorumHello == null
                 || feed.hello().isFetching()
                 || feed.hello().rdbOnly()) {
             return true;
@@ -287,7 +287,7 @@ public final class ReplicaFeeds {
         if (phase == Leader.Phase.LEADING) {
             feed.quorum(new FeedQuorum(
                     primary,
-                    greeting,
+                    quorumHello,
                     feed.peer(),
                     wal,
                     feed.hello().readProbes() ? engine.context().committed().probes() : null));
@@ -301,7 +301,7 @@ public final class ReplicaFeeds {
         if (primary == null || hello.isFetching()) {
             return null;
         }
-        boolean isOther = hello.greeting() == null; // it cannot tell by itself whether its data is worth keeping
+        boolean isOther = hello.quorumHello() == null; // it cannot tell by itself whether its data is worth keeping
         boolean mayServe = switch (primary.status().phase()) {
             case STOPPED -> true;
             case FETCHING, DISPUTED -> false;

@@ -2,7 +2,7 @@ package io.cairn.replication.primary;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.replication.peer.Capabilities;
-import io.cairn.replication.quorum.Greeting;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.snapshot.rdb.RdbDialect;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *     {@link Capabilities#JSON_DIALECTS} with the history that it was told
  * @param ids further replication ids under which its position is valid, besides the one in PSYNC (capa
  *     {@link Capabilities#ID})
- * @param greeting its greeting in the failover protocol (capa {@link Capabilities#QUORUM}), or null
+ * @param quorumHello its hello in the failover protocol (capa {@link Capabilities#QUORUM}), or null
  * @param chunks what follows the name of capa {@link Capabilities#SNAPSHOT_CHUNKS}, or null if it was not announced
  */
 public record ReplicaHello(
@@ -37,7 +37,7 @@ public record ReplicaHello(
         RdbDialect dialect,
         Set<String> capabilities,
         List<String> ids,
-        @Nullable Greeting greeting,
+        @Nullable QuorumHello quorumHello,
         @Nullable String chunks) {
     /** What a snapshot contains (rdb-filter-only). */
     public enum Contents {
@@ -96,7 +96,7 @@ public record ReplicaHello(
 
     /** Whether it is a Cairn node of any release. */
     public boolean isCairn() {
-        return formerIds() || greeting != null;
+        return formerIds() || quorumHello != null;
     }
 
     /** The newest of this node's types that it supports. Other servers do not tell, and are sent all types. */
@@ -121,23 +121,23 @@ public record ReplicaHello(
 
     /** Whether it is a candidate that needs the end of this node's WAL. */
     public boolean isFetching() {
-        return greeting != null && greeting.role() == Greeting.Role.FETCHING;
+        return quorumHello != null && quorumHello.role() == QuorumHello.Role.FETCHING;
     }
 
-    /** Returns a copy with the given greeting. */
-    public ReplicaHello withGreeting(Greeting sent) {
+    /** Returns a copy with the given hello. */
+    public ReplicaHello withQuorumHello(QuorumHello sent) {
         return new ReplicaHello(listeningPort, ip, rdbOnly, contents, dialect, capabilities, ids, sent, chunks);
     }
 
     /** Returns a copy with the given port. */
     public ReplicaHello withPort(int port) {
-        return new ReplicaHello(port, ip, rdbOnly, contents, dialect, capabilities, ids, greeting, chunks);
+        return new ReplicaHello(port, ip, rdbOnly, contents, dialect, capabilities, ids, quorumHello, chunks);
     }
 
     /** Returns a copy with the given address. */
     public ReplicaHello withIp(@Nullable String address) {
         return new ReplicaHello(
-                listeningPort, address, rdbOnly, contents, dialect, capabilities, ids, greeting, chunks);
+                listeningPort, address, rdbOnly, contents, dialect, capabilities, ids, quorumHello, chunks);
     }
 
     /** Returns a copy with an additional capability. Unknown capabilities are ignored. */
@@ -163,7 +163,7 @@ public record ReplicaHello(
                 atLeast(dialectOf(known)),
                 announced,
                 all,
-                greeting,
+                quorumHello,
                 isChunks ? known.substring(Capabilities.SNAPSHOT_CHUNKS.length()) : chunks);
     }
 
@@ -171,7 +171,7 @@ public record ReplicaHello(
     public ReplicaHello withVersion(String version) {
         RdbDialect known = version.matches("(9|[1-9][0-9]+)\\..*") ? RdbDialect.VALKEY_9 : RdbDialect.COMMON;
         return new ReplicaHello(
-                listeningPort, ip, rdbOnly, contents, atLeast(known), capabilities, ids, greeting, chunks);
+                listeningPort, ip, rdbOnly, contents, atLeast(known), capabilities, ids, quorumHello, chunks);
     }
 
     private static RdbDialect dialectOf(String capability) {
@@ -189,7 +189,7 @@ public record ReplicaHello(
 
     /** Returns a copy with the given rdb-only flag. */
     public ReplicaHello withRdbOnly(boolean only) {
-        return new ReplicaHello(listeningPort, ip, only, contents, dialect, capabilities, ids, greeting, chunks);
+        return new ReplicaHello(listeningPort, ip, only, contents, dialect, capabilities, ids, quorumHello, chunks);
     }
 
     /**
@@ -199,11 +199,11 @@ public record ReplicaHello(
     public ReplicaHello orFile(RdbDialect ofFiles) {
         return !rdbOnly || dialect != RdbDialect.COMMON
                 ? this
-                : new ReplicaHello(listeningPort, ip, true, contents, ofFiles, capabilities, ids, greeting, chunks);
+                : new ReplicaHello(listeningPort, ip, true, contents, ofFiles, capabilities, ids, quorumHello, chunks);
     }
 
     /** Returns a copy with the given snapshot contents. */
     public ReplicaHello withContents(Contents only) {
-        return new ReplicaHello(listeningPort, ip, rdbOnly, only, dialect, capabilities, ids, greeting, chunks);
+        return new ReplicaHello(listeningPort, ip, rdbOnly, only, dialect, capabilities, ids, quorumHello, chunks);
     }
 }

@@ -1,9 +1,9 @@
 package io.cairn.replication.primary;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.Quorum;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
 import java.util.Map;
@@ -33,9 +33,9 @@ final class TypeSupport {
 
     /** Records the types of a replica that requests synchronization, and warns if it lacks the newest one in use. */
     void connected(String replica, ReplicaHello hello, ValueType used) {
-        Greeting greeting = hello.greeting();
-        if (greeting != null) {
-            limit(newestByNode).put(greeting.report().node(), hello.newestType());
+        QuorumHello quorumHello = hello.quorumHello();
+        if (quorumHello != null) {
+            limit(newestByNode).put(quorumHello.report().node(), hello.newestType());
         }
         if (used.isNewerThan(hello.newestType())) {
             LOG.warn(

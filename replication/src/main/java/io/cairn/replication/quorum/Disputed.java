@@ -34,11 +34,11 @@ final class Disputed implements LeaderState {
     }
 
     @Override
-    public LeaderState greeted(Greeting greeting, Address address) {
-        if (!suspended.mayHaveDisplaced(greeting.report())) {
-            claimants.remove(greeting.report().node());
-        } else if (greeting.role() == Greeting.Role.RETURNING) {
-            claimants.add(greeting.report().node());
+    public LeaderState onHello(QuorumHello hello, Address address) {
+        if (!suspended.mayHaveDisplaced(hello.report())) {
+            claimants.remove(hello.report().node());
+        } else if (hello.role() == QuorumHello.Role.RETURNING) {
+            claimants.add(hello.report().node());
         }
         return claimants.isEmpty() ? suspended : this;
     }

@@ -62,8 +62,8 @@ final class Electing implements LeaderState {
     }
 
     @Override
-    public LeaderState greeted(Greeting greeting, Address address) {
-        contacts.add(greeting.report(), greeting.run(), address);
+    public LeaderState onHello(QuorumHello hello, Address address) {
+        contacts.add(hello.report(), hello.run(), address);
         return this;
     }
 

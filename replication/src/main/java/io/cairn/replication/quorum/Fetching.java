@@ -4,7 +4,7 @@ import java.util.Set;
 
 /**
  * The state of a candidate while the host copies the WAL of a node that is ahead. Its election is suspended meanwhile,
- * but still takes note of greetings and of an override.
+ * but still takes note of hellos and of an override.
  *
  * <p><i>Guarded by the leader's monitor.</i>
  */
@@ -35,8 +35,8 @@ final class Fetching implements LeaderState {
     }
 
     @Override
-    public LeaderState greeted(Greeting greeting, Address address) {
-        election.greeted(greeting, address);
+    public LeaderState onHello(QuorumHello hello, Address address) {
+        election.onHello(hello, address);
         return this;
     }
 

@@ -16,10 +16,10 @@ public final class Follower {
     private long probed;
     private boolean isCaughtUp;
 
-    Follower(Greeting greeting, long nowMillis) {
-        this.run = greeting.run();
+    Follower(QuorumHello hello, long nowMillis) {
+        this.run = hello.run();
         this.attachedMillis = nowMillis;
-        this.report = greeting.report();
+        this.report = hello.report();
         this.heardMillis = nowMillis;
     }
 

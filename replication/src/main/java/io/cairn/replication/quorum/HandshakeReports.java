@@ -8,7 +8,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transport of a primary's {@link Candidacy}: a replica reports in its greeting, and is fenced by the reply. One
+ * The transport of a primary's {@link Candidacy}: a replica reports in its hello, and is fenced by the reply. One
  * report is kept per process, so that an outdated copy of a node cannot hide what the node has.
  *
  * <p><i>Guarded by the leader's monitor.</i>

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  *   Stopped    {@link #start} with its own epoch and its whole WAL            Leading
  *   Stopped    {@link #start} otherwise                                       Electing
  *   Ungrouped  N is above 0, and no group can have its data          Leading
- *   Ungrouped  a member of its former group greets                   Electing
+ *   Ungrouped  a member of its former group connects                 Electing
  *   Electing   the election is won, or {@link #force} overrides it            Leading, or Ungrouped with N at 0
  *   Electing   a member is ahead                                     Fetching
  *   Fetching   {@link #fetched}                                               Electing
@@ -277,35 +277,35 @@ public final class Leader {
 
     // ---- replicas
 
-    /** Handles a replica's greeting and returns the reply, or null if this node is not in the primary role. */
-    public synchronized @Nullable Greeting greet(Greeting greeting, Address address) {
+    /** Handles a replica's hello and returns the reply, or null if this node is not in the primary role. */
+    public synchronized @Nullable QuorumHello answerHello(QuorumHello hello, Address address) {
         if (state instanceof Stopped) {
             return null;
         }
-        Report other = greeting.report();
-        Greeting own = voter.greeting(Greeting.Role.DUPLICATE);
+        Report other = hello.report();
+        QuorumHello own = voter.hello(QuorumHello.Role.DUPLICATE);
         boolean isSelf = other.node().equals(own.report().node());
         boolean isOwnCopy = isSelf
                 && state instanceof Leading
-                && !greeting.run().isEmpty()
-                && !greeting.run().equals(own.run());
-        if (greeting.role() != Greeting.Role.FETCHING
-                && (isOwnCopy || context.followers.isCopy(other.node(), greeting.run()))) {
+                && !hello.run().isEmpty()
+                && !hello.run().equals(own.run());
+        if (hello.role() != QuorumHello.Role.FETCHING
+                && (isOwnCopy || context.followers.isCopy(other.node(), hello.run()))) {
             return own;
         }
-        if (greeting.role() != Greeting.Role.FETCHING && !isSelf) {
-            if (enter(state.greeted(greeting, address))) {
-                enter(state.greeted(greeting, address));
+        if (hello.role() != QuorumHello.Role.FETCHING && !isSelf) {
+            if (enter(state.onHello(hello, address))) {
+                enter(state.onHello(hello, address));
             }
             step();
         }
         boolean serves = state.phase() == Phase.LEADING && state.hasCompleteWal();
-        return voter.greeting(serves ? Greeting.Role.PRIMARY : Greeting.Role.CANDIDATE);
+        return voter.hello(serves ? QuorumHello.Role.PRIMARY : QuorumHello.Role.CANDIDATE);
     }
 
-    /** Registers a replica that is about to be sent data, with its greeting. */
-    public synchronized Follower attach(Greeting greeting) {
-        Follower follower = new Follower(greeting, context.host.millis());
+    /** Registers a replica that is about to be sent data, with its hello. */
+    public synchronized Follower attach(QuorumHello hello) {
+        Follower follower = new Follower(hello, context.host.millis());
         context.followers.add(follower);
         return follower;
     }

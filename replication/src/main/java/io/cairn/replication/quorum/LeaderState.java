@@ -40,8 +40,8 @@ sealed interface LeaderState permits Stopped, Ungrouped, Electing, Fetching, Lea
         return this;
     }
 
-    /** Handles the greeting of a replica. A new state is given the same greeting. */
-    default LeaderState greeted(Greeting greeting, Address address) {
+    /** Handles the hello of a replica. A new state is given the same hello. */
+    default LeaderState onHello(QuorumHello hello, Address address) {
         return this;
     }
 

@@ -24,7 +24,7 @@ final class Leading implements LeaderState {
     private final LeaderContext context;
     private Membership membership;
     private long unconfirmedStart = -1; // the offset at which this node resumed its epoch, until the first commit
-    private final Set<String> greeted = new HashSet<>(); // the nodes heard from before that commit
+    private final Set<String> heardFrom = new HashSet<>(); // the nodes heard from before that commit
     private final Map<String, Report> outbidders = new HashMap<>();
     private long outbidMillis;
 
@@ -115,13 +115,13 @@ final class Leading implements LeaderState {
 
     /** Looks for signs that this node's WAL is not the one that the replica's group relies on. */
     @Override
-    public LeaderState greeted(Greeting greeting, Address address) {
+    public LeaderState onHello(QuorumHello hello, Address address) {
         Voter voter = context.voter;
-        Report other = greeting.report();
-        // At a later greeting, the replica may have bytes that it has received from this node since the start.
-        boolean isFirst = unconfirmedStart >= 0 && greeted.add(other.node());
+        Report other = hello.report();
+        // At a later hello, the replica may have bytes that it has received from this node since the start.
+        boolean isFirst = unconfirmedStart >= 0 && heardFrom.add(other.node());
         if (mayHaveDisplaced(other)) {
-            return giveWay(greeting);
+            return stepDown(hello);
         }
         if (!other.isSynchronous()
                 || !Objects.equals(other.group(), voter.state().group())) {
@@ -144,8 +144,8 @@ final class Leading implements LeaderState {
     }
 
     /**
-     * Whether this group may have been founded only because the replica's group was absent: it is in its first epoch. In a
-     * cluster, a primary that has lost its volume is a new node, which no member of its former shard greets.
+     * Whether this group may have been bootstrapped only because the replica's group was absent: it is in its first epoch. In a
+     * cluster, a primary that has lost its volume is a new node, which no member of its former shard connects to.
      */
     boolean mayHaveDisplaced(Report other) {
         return membership.epoch().number() == 1
@@ -156,9 +156,9 @@ final class Leading implements LeaderState {
     }
 
     /** A replica that is merely pointed at this primary by mistake must neither stop it nor take it out of its group. */
-    private LeaderState giveWay(Greeting greeting) {
-        Report other = greeting.report();
-        if (greeting.role() != Greeting.Role.RETURNING) {
+    private LeaderState stepDown(QuorumHello hello) {
+        Report other = hello.report();
+        if (hello.role() != QuorumHello.Role.RETURNING) {
             return this;
         }
         if (context.voter.node().isUnwritten()) {
@@ -199,7 +199,7 @@ final class Leading implements LeaderState {
                 membership, context.acks(), context.voter.acknowledgeable(membership.epoch()));
         if (offset >= 0) {
             unconfirmedStart = -1;
-            greeted.clear();
+            heardFrom.clear();
             context.host.committed(offset);
             context.inherit(0);
         }

@@ -34,7 +34,7 @@ public record Membership(
     }
 
     /** Whether the given nodes alone could elect one of them and commit its writes. */
-    public boolean canDoWith(Set<String> nodes) {
+    public boolean hasQuorumAmong(Set<String> nodes) {
         return current.count(nodes::contains) > current.acks()
                 && quorums().stream()
                         .allMatch(quorum ->

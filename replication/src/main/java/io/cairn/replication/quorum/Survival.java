@@ -59,18 +59,18 @@ public record Survival(Verdict verdict, Set<String> lacking) {
      * @param counting the last reports of the replicas that {@linkplain Leader#eligibility count}
      */
     public static Survival of(Membership membership, Collection<Report> counting, Setup setup) {
-        Set<String> sound = new TreeSet<>();
+        Set<String> healthy = new TreeSet<>();
         for (Report replica : counting) {
             if (membership.equals(replica.membership())
                     && !replica.mayHaveLostTail()
                     && setup.isReachable().test(replica.node())) {
-                sound.add(replica.node());
+                healthy.add(replica.node());
             }
         }
-        boolean suffice = membership.canDoWith(sound);
+        boolean suffice = membership.hasQuorumAmong(healthy);
         Set<String> lacking = new TreeSet<>();
         membership.quorums().forEach(quorum -> lacking.addAll(quorum.members()));
-        lacking.removeAll(sound);
+        lacking.removeAll(healthy);
         lacking.remove(membership.epoch().node());
         return suffice || lacking.isEmpty() ? of(suffice, setup) : new Survival(Verdict.MEMBERS_ABSENT, lacking);
     }

@@ -5,10 +5,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state of a primary whose writes are not protected by a group: N is 0, or it has yet to found or to find one.
+ * The state of a primary whose writes are not protected by a group: N is 0, or it has yet to bootstrap or to find one.
  *
  * <p>A primary that starts in no group with N above 0 may have lost its data directory. It serves nothing until it either
- * finds its former group, or founds one with a replica that is in no group either.
+ * finds its former group, or bootstraps one with a replica that is in no group either.
  *
  * <p><i>Guarded by the leader's monitor.</i>
  */
@@ -52,21 +52,21 @@ final class Ungrouped implements LeaderState {
     @Override
     public LeaderState step() {
         context.dropCopies();
-        boolean hasCofounder = !context.followers.nodes(Ungrouped::canCofound).isEmpty();
-        hasCompleteWal |= context.acks() == 0 || hasCofounder;
-        return context.acks() > 0 && hasCompleteWal ? found() : this;
+        boolean hasPeer = !context.followers.nodes(Ungrouped::canJoinNewGroup).isEmpty();
+        hasCompleteWal |= context.acks() == 0 || hasPeer;
+        return context.acks() > 0 && hasCompleteWal ? bootstrap() : this;
     }
 
-    private static boolean canCofound(Follower follower) {
+    private static boolean canJoinNewGroup(Follower follower) {
         Report report = follower.report();
         return follower.isCaughtUp() && !report.isSynchronous() && report.eligibility() == Eligibility.ELIGIBLE;
     }
 
     /** Starts to wait for replicas. After a time with N at 0 it keeps its epoch, which overrules no other primary. */
-    private LeaderState found() {
+    private LeaderState bootstrap() {
         VoterState own = context.voter.state();
         Membership last = own.membership();
-        // Only a group in its first epoch gives way to another one, which the operator has ruled out by an override.
+        // A primary steps down for another group only in its first epoch, and an override rules that out.
         Epoch before = isForced ? own.fence().next(context.id()) : own.fence();
         boolean ownsFence = own.fence().node().equals(context.id());
         Membership first = last != null && last.epoch().equals(own.fence()) && ownsFence
@@ -76,9 +76,9 @@ final class Ungrouped implements LeaderState {
     }
 
     @Override
-    public LeaderState greeted(Greeting greeting, Address address) {
-        Report other = greeting.report();
-        if (hasCompleteWal || !other.isSynchronous() || !belongsTo(greeting)) {
+    public LeaderState onHello(QuorumHello hello, Address address) {
+        Report other = hello.report();
+        if (hasCompleteWal || !other.isSynchronous() || !belongsTo(hello)) {
             return this;
         }
         LOG.warn("this primary is in no group and recovers the data of its replica's group replica={}", other.node());
@@ -89,19 +89,19 @@ final class Ungrouped implements LeaderState {
      * Whether this node may take the data of a replica's group: it has been part of that history, or has nothing to
      * lose. A replica that is pointed at an unrelated primary must not replace that primary's data.
      */
-    private boolean belongsTo(Greeting greeting) {
-        Report other = greeting.report();
+    private boolean belongsTo(QuorumHello hello) {
+        Report other = hello.report();
         Membership theirs = other.membership();
         LocalNode node = context.voter.node();
         boolean isKnown = theirs == null ? other.fence().node().equals(node.id()) : theirs.contains(node.id());
         // In a cluster, an empty primary is a new shard.
         return isKnown
                 || Objects.equals(other.group(), context.voter.state().group())
-                || greeting.role() == Greeting.Role.RETURNING
+                || hello.role() == QuorumHello.Role.RETURNING
                 || (node.isEmpty() && node.shard() == null);
     }
 
-    /** The node founds a group at its next step. */
+    /** The node bootstraps a group at its next step. */
     @Override
     public LeaderState override() {
         isForced = !hasCompleteWal;

@@ -156,22 +156,22 @@ public final class Voter {
 
     // ---- as a replica
 
-    /** The greeting for the node at an address. */
-    public Greeting greeting(String address) {
-        return greeting(address.equals(relative) ? Greeting.Role.RETURNING : Greeting.Role.REDIRECTED);
+    /** The hello for the node at an address. */
+    public QuorumHello hello(String address) {
+        return hello(address.equals(relative) ? QuorumHello.Role.RETURNING : QuorumHello.Role.REDIRECTED);
     }
 
-    /** This node's greeting in a role. */
-    public Greeting greeting(Greeting.Role role) {
-        return new Greeting(role, report(), run);
+    /** This node's hello in a role. */
+    public QuorumHello hello(QuorumHello.Role role) {
+        return new QuorumHello(role, report(), run);
     }
 
     /**
      * Decides whether to replicate from a node, and makes the promises that this takes.
      *
-     * @param reply the node's greeting, or null if it does not support this protocol
+     * @param reply the node's hello, or null if it does not support this protocol
      */
-    public synchronized Decision meet(String address, @Nullable Greeting reply, Relation relation) {
+    public synchronized Decision meet(String address, @Nullable QuorumHello reply, Relation relation) {
         Report own = report();
         boolean hasMoved = state.shard() != null && !state.shard().equals(node.shard());
         boolean isBound = own.isSynchronous() && own.isMember() && !hasMoved && !isAbandoned(own, reply);
@@ -181,28 +181,28 @@ public final class Voter {
             return isBound ? Decision.REFUSE : followWithoutGroup(Upstream.FOREIGN);
         }
         Report other = reply.report();
-        Greeting.Role role = reply.role();
-        if (role == Greeting.Role.DUPLICATE) {
+        QuorumHello.Role role = reply.role();
+        if (role == QuorumHello.Role.DUPLICATE) {
             return rename() ? Decision.REPORT : Decision.REFUSE;
         }
-        if (role == Greeting.Role.DISCONNECTED && own.isSynchronous()) {
+        if (role == QuorumHello.Role.DISCONNECTED && own.isSynchronous()) {
             return Decision.WAIT;
         }
         String group = other.group();
         boolean isSameGroup = own.isSynchronous() && Objects.equals(group, own.group());
-        if (role == Greeting.Role.CANDIDATE && isSameGroup) {
+        if (role == QuorumHello.Role.CANDIDATE && isSameGroup) {
             return promise(state, other);
         }
         boolean isRelated = relation != Relation.UNKNOWN && own.offset() > 0 && !hasMoved;
-        if (role == Greeting.Role.CANDIDATE && !other.isSynchronous() && own.isSynchronous() && isRelated) {
-            relative = address; // the next greeting makes that primary recover from this group
+        if (role == QuorumHello.Role.CANDIDATE && !other.isSynchronous() && own.isSynchronous() && isRelated) {
+            relative = address; // the next hello makes that primary recover from this group
             return wasRelative ? Decision.WAIT : Decision.REPORT;
         }
         boolean keepsProgress = isSameGroup && continues(other, own, relation);
         if (group == null || !other.isSynchronous()) {
             return isBound && !keepsProgress
                     ? Decision.REFUSE
-                    : followWithoutGroup(role == Greeting.Role.PRIMARY ? Upstream.ASYNCHRONOUS : Upstream.UNKNOWN);
+                    : followWithoutGroup(role == QuorumHello.Role.PRIMARY ? Upstream.ASYNCHRONOUS : Upstream.UNKNOWN);
         }
         if (isBound && !isSameGroup) {
             return Decision.REFUSE;
@@ -210,10 +210,10 @@ public final class Voter {
         upstream = Upstream.UNKNOWN;
         VoterState joined =
                 isSameGroup ? with(group, other) : VoterState.NONE.in(group).withShard(node.shard());
-        if (role == Greeting.Role.CANDIDATE) {
+        if (role == QuorumHello.Role.CANDIDATE) {
             return promise(joined, other);
         }
-        isChained = role != Greeting.Role.PRIMARY;
+        isChained = role != QuorumHello.Role.PRIMARY;
         if (!keepsProgress && (isChained ? isBound : isSameGroup)) {
             return Decision.REFUSE;
         }
@@ -226,7 +226,7 @@ public final class Voter {
     }
 
     /** Whether this node's own primary has given up their group for another one, before the group had any writes. */
-    private boolean isAbandoned(Report own, @Nullable Greeting reply) {
+    private boolean isAbandoned(Report own, @Nullable QuorumHello reply) {
         return reply != null
                 && reply.report().node().equals(own.adopted().node())
                 && reply.report().isSynchronous()

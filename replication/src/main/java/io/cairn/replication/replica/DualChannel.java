@@ -74,9 +74,9 @@ final class DualChannel {
      * Draining takes at most half of the thread's time, in turns of this length, because the primary buffers the stream
      * meanwhile. An event loop that always has another task does not read its sockets.
      */
-    private static final long TURN_MILLIS = 50;
+    private static final long SLICE_MILLIS = 50;
 
-    private static final int STEPS_PER_TURN = 16;
+    private static final int STEPS_PER_SLICE = 16;
 
     private final LinkContext context;
     private final SnapshotSpace space;
@@ -91,7 +91,7 @@ final class DualChannel {
     private Main mainAwaits;
     private SnapshotPoint point = new SnapshotPoint("", 0);
     private @Nullable String mainFailure;
-    private long nextTurnMillis = Long.MIN_VALUE;
+    private long nextSliceMillis = Long.MIN_VALUE;
     private boolean isDraining;
     private boolean isClosed;
 
@@ -206,18 +206,18 @@ final class DualChannel {
      */
     boolean drain() throws IOException {
         long startedMillis = context.clock().monotonicMillis();
-        if (startedMillis < nextTurnMillis) {
+        if (startedMillis < nextSliceMillis) {
             return false;
         }
         isDraining = true;
         ByteBuffer step = ByteBuffer.allocate((int) Math.min(STEP_BYTES, spool.bytes()));
         long millis = 0;
-        for (int i = 0; i < STEPS_PER_TURN && millis < TURN_MILLIS && spool.bytes() > 0; i++) {
+        for (int i = 0; i < STEPS_PER_SLICE && millis < SLICE_MILLIS && spool.bytes() > 0; i++) {
             spool.read(step.clear());
             receiver.take(step.flip());
             millis = context.clock().monotonicMillis() - startedMillis;
         }
-        nextTurnMillis = startedMillis + millis + TURN_MILLIS;
+        nextSliceMillis = startedMillis + millis + SLICE_MILLIS;
         return !isClosed && spool.bytes() == 0 && (mainAwaits == Main.STREAM || mainFailure != null);
     }
 

@@ -4,7 +4,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.ReplicationSettings;
-import io.cairn.replication.quorum.Greeting;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
@@ -62,7 +62,7 @@ final class Handshake {
     private final ReplicationSettings settings;
     private final WalIdentity own;
     private final long position;
-    private final Greeting greeting;
+    private final QuorumHello hello;
     private final @Nullable String chunks;
     private final List<String> ids;
     private final Queue<Step> awaited = new ArrayDeque<>();
@@ -72,7 +72,7 @@ final class Handshake {
     private @Nullable WalIdentity reportedIds;
     private PrimaryDialects dialects = PrimaryDialects.NONE;
     private @Nullable PrimaryHistory primary;
-    private @Nullable Greeting reply;
+    private @Nullable QuorumHello reply;
     private final boolean acceptsMessages;
     private boolean answersHeartbeats;
     private boolean offersSecondConnection;
@@ -81,7 +81,7 @@ final class Handshake {
     /**
      * @param own this node's replication ids
      * @param position the end of this node's WAL
-     * @param greeting this node's greeting in the failover protocol
+     * @param hello this node's hello in the failover protocol
      * @param chunks the capability {@link Capabilities#SNAPSHOT_CHUNKS} to announce, or null
      * @param acceptsMessages whether this node can separate messages from the stream, which takes a WAL
      */
@@ -89,12 +89,12 @@ final class Handshake {
             ReplicationSettings settings,
             WalIdentity own,
             long position,
-            Greeting greeting,
+            QuorumHello hello,
             @Nullable String chunks,
             boolean acceptsMessages) {
         this.acceptsMessages = acceptsMessages;
         this.chunks = chunks;
-        this.greeting = greeting;
+        this.hello = hello;
         this.settings = settings;
         this.own = own;
         this.position = position;
@@ -127,9 +127,9 @@ final class Handshake {
         return known == null ? null : known.identity();
     }
 
-    /** The primary's greeting, or null if it does not support the failover protocol. */
+    /** The primary's hello, or null if it does not support the failover protocol. */
     @Nullable
-    Greeting reply() {
+    QuorumHello reply() {
         return reply;
     }
 
@@ -199,7 +199,7 @@ final class Handshake {
             }
             case VERSION -> acceptsVersion = !error;
             case MODULES -> dialects = PrimaryDialects.ofRedis(line);
-            case QUORUM -> reply = greetingOf(line);
+            case QUORUM -> reply = helloOf(line);
             case HEARTBEATS -> {
                 answersHeartbeats = line.startsWith("+" + Capabilities.HEARTBEAT);
                 primaryOffset = answersHeartbeats ? offsetOf(line.substring(line.indexOf(' ') + 1)) : 0;
@@ -232,12 +232,12 @@ final class Handshake {
         return List.of(command("REPLCONF", "capa", "reserved-connection"), ping());
     }
 
-    private static @Nullable Greeting greetingOf(String line) throws IOException {
+    private static @Nullable QuorumHello helloOf(String line) throws IOException {
         String prefix = "+" + Capabilities.QUORUM_REPLY;
         try {
-            return line.startsWith(prefix) ? Greeting.parse(line.substring(prefix.length())) : null;
+            return line.startsWith(prefix) ? QuorumHello.parse(line.substring(prefix.length())) : null;
         } catch (IllegalArgumentException e) {
-            throw new IOException("invalid greeting from primary: \"" + line + "\"", e);
+            throw new IOException("invalid quorum hello from primary: \"" + line + "\"", e);
         }
     }
 
@@ -292,7 +292,7 @@ final class Handshake {
         }
         // This precedes the request for the ids, because a candidate's ids can still change.
         awaited.add(Step.QUORUM);
-        messages.add(command("REPLCONF", "capa", Capabilities.QUORUM + greeting.encode()));
+        messages.add(command("REPLCONF", "capa", Capabilities.QUORUM + hello.encode()));
         if (acceptsMessages) {
             awaited.add(Step.HEARTBEATS);
             messages.add(command("REPLCONF", "capa", Capabilities.HEARTBEATS));

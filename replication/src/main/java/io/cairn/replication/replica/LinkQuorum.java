@@ -5,8 +5,8 @@ import io.cairn.engine.resp.ProtocolException;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.quorum.Epoch;
-import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Membership;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.wal.CommitLog;
@@ -29,7 +29,7 @@ final class LinkQuorum {
     private @Nullable Report donor; // set before the link starts
     private volatile @Nullable Report source;
     private volatile @Nullable String refusal;
-    private volatile Greeting.@Nullable Role role; // that the other node had in the last handshake
+    private volatile QuorumHello.@Nullable Role role; // that the other node had in the last handshake
     private volatile @Nullable Epoch epoch; // adopted on this connection
 
     private @Nullable PeerChannel channel; // while the stream of a node that supports the protocol is received
@@ -69,12 +69,12 @@ final class LinkQuorum {
         return refusal;
     }
 
-    /** Whether the other node is a primary whose writes wait for replicas, or is about to found a group. */
+    /** Whether the other node is a primary whose writes wait for replicas, or is about to bootstrap a group. */
     boolean isExpectedToCount(int acks) {
-        Greeting.Role other = role;
+        QuorumHello.Role other = role;
         return voter.report().isSynchronous()
-                ? other == Greeting.Role.PRIMARY || other == Greeting.Role.CANDIDATE
-                : other == Greeting.Role.CANDIDATE && voter.mayLackCommittedWrites(acks, true);
+                ? other == QuorumHello.Role.PRIMARY || other == QuorumHello.Role.CANDIDATE
+                : other == QuorumHello.Role.CANDIDATE && voter.mayLackCommittedWrites(acks, true);
     }
 
     /** Whether this node has caught up on this connection, and acknowledges as a member of every quorum. */
@@ -93,20 +93,20 @@ final class LinkQuorum {
         return voter.state().group() != null;
     }
 
-    Greeting greeting() {
-        Greeting greeting;
+    QuorumHello hello() {
+        QuorumHello hello;
         if (donor != null) {
-            greeting = voter.greeting(Greeting.Role.FETCHING);
+            hello = voter.hello(QuorumHello.Role.FETCHING);
         } else {
-            greeting = isDisplaced ? voter.greeting(Greeting.Role.RETURNING) : voter.greeting(address);
+            hello = isDisplaced ? voter.hello(QuorumHello.Role.RETURNING) : voter.hello(address);
         }
-        reported = greeting.report();
+        reported = hello.report();
         source = null;
-        return greeting;
+        return hello;
     }
 
     /** Decides what to do after the handshake. */
-    Voter.Decision meet(@Nullable Greeting reply, Voter.Relation relation) {
+    Voter.Decision meet(@Nullable QuorumHello reply, Voter.Relation relation) {
         Report other = reply == null ? null : reply.report();
         Voter.Decision decision;
         if (donor == null) {
@@ -133,8 +133,8 @@ final class LinkQuorum {
         isHome = true;
     }
 
-    private String refusal(@Nullable Greeting reply) {
-        if (reply != null && reply.role() == Greeting.Role.DUPLICATE) {
+    private String refusal(@Nullable QuorumHello reply) {
+        if (reply != null && reply.role() == QuorumHello.Role.DUPLICATE) {
             return "another running node has this node's ID. Run CLUSTER RESET HARD on the copy";
         }
         Report other = reply == null ? null : reply.report();

@@ -6,7 +6,7 @@ package io.cairn.replication.replica;
  * <pre>
  *   CONNECT --> CONNECTING --> HANDSHAKE --> PSYNC --partial resync----------> CONNECTED
  *      ^                           |           \--> TRANSFER --> INSTALL --/
- *      +-------- GO_BACK &lt;---------+
+ *      +-------- REWIND &lt;----------+
  * </pre>
  *
  * <p>Any failure returns to CONNECT with a growing backoff, except that a command that cannot be executed leads to
@@ -22,7 +22,7 @@ public enum LinkState {
     CONNECTING("connecting"),
     HANDSHAKE("handshake"),
     /** Disconnected while this node rewinds to the point where its history diverges from the primary's. */
-    GO_BACK("connect"),
+    REWIND("connect"),
     /** PSYNC was sent; waiting for the reply. */
     PSYNC("handshake"),
     /** A snapshot is being received. */

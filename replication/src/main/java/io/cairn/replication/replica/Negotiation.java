@@ -59,10 +59,10 @@ final class Negotiation {
                 context.settings().get(),
                 engine.identity(),
                 engine.offset(),
-                link.quorum.greeting(),
+                link.quorum.hello(),
                 fullResync.capability(),
                 context.hasWal());
-        if (fullResync.wantsSecondConnection() && !takeOver.isWanted()) {
+        if (fullResync.wantsSecondConnection() && !takeOver.isPending()) {
             begun.offerSecondConnection();
         }
         handshake = begun;
@@ -91,8 +91,8 @@ final class Negotiation {
 
     /** Applies the failover protocol to a completed handshake, and disconnects unless this node may synchronize. */
     private boolean mayFollow(Handshake completed) {
-        takeOver.greeted(completed.reply());
-        if (takeOver.isWanted() || link.isStopped()) {
+        takeOver.onHello(completed.reply());
+        if (takeOver.isPending() || link.isStopped()) {
             return !link.isStopped();
         }
         Voter.Decision decision = link.quorum.meet(completed.reply(), completed.relation());
@@ -136,13 +136,13 @@ final class Negotiation {
     /** Discards, in the background, the writes that the primary does not have, so that a partial resync is possible. */
     private void rewind(long commonOffset) {
         control.disconnect("the primary does not have this node's writes after offset " + commonOffset);
-        link.enter(LinkState.GO_BACK, "offset=" + commonOffset);
+        link.enter(LinkState.REWIND, "offset=" + commonOffset);
         historyChanged.accept("this node is rewinding to offset " + commonOffset);
         context.snapshots().execute(new RewindTask(context, commonOffset, link::isFollowed, this::rewindFinished));
     }
 
     private void rewindFinished(boolean done) {
-        if (link.state() == LinkState.GO_BACK) {
+        if (link.state() == LinkState.REWIND) {
             link.policy.rewindFinished(done);
             link.enter(LinkState.CONNECT, done ? "rewind completed" : "cannot rewind");
             control.connect();
@@ -154,7 +154,7 @@ final class Negotiation {
     private void sendPsync(String id) {
         link.enter(LinkState.PSYNC, "handshake done");
         link.send(
-                takeOver.isWanted()
+                takeOver.isPending()
                         ? takeOver.request(engine.identity(), engine.offset())
                         : link.policy.psync(id, engine.offset()));
     }

@@ -248,7 +248,7 @@ public final class ReplicaLink {
                 streaming.sendHeartbeat(now);
                 link.quorum.tick();
             }
-            case NONE, STOPPED, GO_BACK -> {}
+            case NONE, STOPPED, REWIND -> {}
         }
     }
 
@@ -266,7 +266,7 @@ public final class ReplicaLink {
     // ---- transitions
 
     private void connect() {
-        if (link.isStopped() || state() == LinkState.CONNECTING || state() == LinkState.GO_BACK) {
+        if (link.isStopped() || state() == LinkState.CONNECTING || state() == LinkState.REWIND) {
             return;
         }
         if (isHalted()) {
@@ -297,7 +297,7 @@ public final class ReplicaLink {
     }
 
     private void disconnect(String reason) {
-        if (state() == LinkState.GO_BACK && !link.isStopped()) {
+        if (state() == LinkState.REWIND && !link.isStopped()) {
             return; // there is no connection, and the link reconnects after the rewind
         }
         link.close();

@@ -13,10 +13,10 @@ import org.slf4j.LoggerFactory;
  *
  * @param context the link's dependencies
  * @param commonOffset last position that both nodes have in common
- * @param isWanted whether the link may still modify the keyspace
+ * @param mayProceed whether the link may still modify the keyspace
  * @param done called on the link thread with whether the rewind succeeded
  */
-record RewindTask(LinkContext context, long commonOffset, BooleanSupplier isWanted, Consumer<Boolean> done)
+record RewindTask(LinkContext context, long commonOffset, BooleanSupplier mayProceed, Consumer<Boolean> done)
         implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RewindTask.class);
 
@@ -24,7 +24,7 @@ record RewindTask(LinkContext context, long commonOffset, BooleanSupplier isWant
     public void run() {
         boolean rewound = false;
         try {
-            rewound = context.engine().rewind(commonOffset, isWanted);
+            rewound = context.engine().rewind(commonOffset, mayProceed);
         } catch (IOException | RuntimeException | Error e) {
             LOG.error("rewind failed, falling back to a full resync offset={}", commonOffset, e);
         } finally {

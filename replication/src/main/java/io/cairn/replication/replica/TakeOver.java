@@ -1,6 +1,6 @@
 package io.cairn.replication.replica;
 
-import io.cairn.replication.quorum.Greeting;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.wal.WalIdentity;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -21,15 +21,15 @@ final class TakeOver {
         this.successor = successor;
     }
 
-    boolean isWanted() {
+    boolean isPending() {
         return successor != null;
     }
 
     /**
-     * Handles the other node's greeting. One that has accepted an earlier request shows it here, because it must hear
+     * Handles the other node's hello. One that has accepted an earlier request shows it here, because it must hear
      * from this node before it can reply to PSYNC.
      */
-    void greeted(@Nullable Greeting reply) {
+    void onHello(@Nullable QuorumHello reply) {
         TakeOverListener listener = successor;
         if (listener == null
                 || attempts == 0
@@ -37,7 +37,7 @@ final class TakeOver {
                 || !reply.report().isSynchronous()) {
             return;
         }
-        if (reply.role() == Greeting.Role.PRIMARY || reply.role() == Greeting.Role.CANDIDATE) {
+        if (reply.role() == QuorumHello.Role.PRIMARY || reply.role() == QuorumHello.Role.CANDIDATE) {
             successor = null;
             listener.tookOver();
         }

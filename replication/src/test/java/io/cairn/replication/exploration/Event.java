@@ -1,7 +1,7 @@
 package io.cairn.replication.exploration;
 
 /**
- * An input of one node. Greetings and reports are in their wire format.
+ * An input of one node. Hellos and reports are in their wire format.
  *
  * <p><i>Immutable.</i>
  *
@@ -26,7 +26,7 @@ record Event(Kind kind, int peer, String text, String data) {
         /** The cluster forgets the node whose ID is the text. */
         FORGET,
 
-        /** It becomes a replica and returns its greeting. */
+        /** It becomes a replica and returns its hello. */
         DIAL,
         /** It receives the reply to that, and the primary's WAL as data. */
         MEET,
@@ -34,9 +34,9 @@ record Event(Kind kind, int peer, String text, String data) {
         ADOPT,
         DISCONNECT,
 
-        /** It receives a greeting and returns the reply. */
-        GREET,
-        /** It starts to feed the replica that sent a greeting. */
+        /** It receives a hello and returns the reply. */
+        HELLO,
+        /** It starts to feed the replica that sent a hello. */
         ATTACH,
         CAUGHT_UP,
         /** It receives a report, and a logged offset as data. Either may be empty. */

@@ -6,9 +6,9 @@ import io.cairn.replication.quorum.Election;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Follower;
-import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.LocalNode;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Survival;
 import io.cairn.replication.quorum.Voter;
@@ -175,9 +175,9 @@ final class ExploredNode implements LocalNode, Leader.Host {
             case DIAL -> {
                 leader.stop();
                 closeConnections();
-                output.reply = voter.greeting(address(peer)).encode();
+                output.reply = voter.hello(address(peer)).encode();
             }
-            case MEET -> meet(peer, Greeting.parse(text), event.data());
+            case MEET -> meet(peer, QuorumHello.parse(text), event.data());
             case ADOPT -> {
                 Report primary = Report.parse(text);
                 link.announced = text;
@@ -185,14 +185,13 @@ final class ExploredNode implements LocalNode, Leader.Host {
                 link.confirmed = -1;
             }
             case DISCONNECT -> link = null;
-            case GREET ->
-                output.reply = leader.greet(Greeting.parse(text), new Address("", peer))
+            case HELLO ->
+                output.reply = leader.answerHello(QuorumHello.parse(text), new Address("", peer))
                         .encode();
             case ATTACH -> {
-                Greeting greeting = Greeting.parse(text);
+                QuorumHello hello = QuorumHello.parse(text);
                 feeds.put(
-                        peer,
-                        leader.attach(new Greeting(greeting.role(), withoutOffset(greeting.report()), greeting.run())));
+                        peer, leader.attach(new QuorumHello(hello.role(), withoutOffset(hello.report()), hello.run())));
             }
             case CAUGHT_UP -> leader.caughtUp(feeds.get(peer));
             case ACKNOWLEDGE -> acknowledged(peer, text, event.data());
@@ -303,8 +302,8 @@ final class ExploredNode implements LocalNode, Leader.Host {
                 report.eligibility());
     }
 
-    private void meet(int primary, Greeting reply, String theirs) {
-        Report greeted = withoutOffset(voter.report());
+    private void meet(int primary, QuorumHello reply, String theirs) {
+        Report sent = withoutOffset(voter.report());
         Voter.Relation relation = theirs.startsWith(wal)
                 ? Voter.Relation.PREFIX
                 : commonPrefix(theirs) > 0 ? Voter.Relation.DIVERGED : Voter.Relation.UNKNOWN;
@@ -312,7 +311,7 @@ final class ExploredNode implements LocalNode, Leader.Host {
             rewindTo(theirs);
             link = new Link();
             link.primary = primary;
-            link.reported = greeted;
+            link.reported = sent;
         }
     }
 

@@ -13,8 +13,8 @@ import java.util.stream.IntStream;
  * that a new write is committed within a number of rounds. The bounds of the exploration do not apply to these steps.
  *
  * <ul>
- *   <li>Any one node may stay away if the others are sound, or if a primary reports that it would survive that.
- *   <li>Any sound node may be the one that is promoted.
+ *   <li>Any one node may stay away if the others are healthy, or if a primary reports that it would survive that.
+ *   <li>Any healthy node may be the one that is promoted.
  *   <li>With all nodes present, a replica with a full disk remains a member, and a forgotten one does not.
  * </ul>
  *
@@ -37,23 +37,25 @@ final class Recovery {
                 .filter(node -> !state.isClone(node))
                 .boxed()
                 .toList();
-        List<Integer> sound = all.stream().filter(node -> isSound(state, node)).toList();
-        boolean isHealthy = all.stream().anyMatch(node -> state.node(node).isHealthy());
+        List<Integer> healthy =
+                all.stream().filter(node -> isHealthy(state, node)).toList();
+        boolean survivesOneFault =
+                all.stream().anyMatch(node -> state.node(node).isHealthy());
         for (int absent : all) {
-            boolean areOthersSound = sound.size() - (sound.contains(absent) ? 1 : 0) == all.size() - 1;
-            for (int primary : sound) {
-                if (primary != absent && (areOthersSound || isHealthy)) {
+            boolean areOthersHealthy = healthy.size() - (healthy.contains(absent) ? 1 : 0) == all.size() - 1;
+            for (int primary : healthy) {
+                if (primary != absent && (areOthersHealthy || survivesOneFault)) {
                     recover(state, all, primary, absent);
                 }
             }
         }
-        if (sound.size() < all.size() - 1
+        if (healthy.size() < all.size() - 1
                 || all.stream().anyMatch(node -> isFull(state, node) || isForgotten(state, node))) {
-            sound.forEach(primary -> recover(state, all, primary, NONE));
+            healthy.forEach(primary -> recover(state, all, primary, NONE));
         }
     }
 
-    private static boolean isSound(GroupState state, int index) {
+    private static boolean isHealthy(GroupState state, int index) {
         NodeState node = state.node(index);
         return ExploredNode.GROUP.equals(node.report.group())
                 && node.report.isMember()

@@ -42,7 +42,10 @@ enum SafetyRule {
     CHANGE_ENDS_WHEN_ADOPTED(
             Scenario.FOURTH_NODE, "Reconfiguration", "isAcceptedBy(now, adopters(now), present)", "true"),
     FOUND_ONLY_WITH_EVIDENCE(
-            Scenario.LOST_VOLUME, "Ungrouped", "!context.followers.nodes(Ungrouped::canCofound).isEmpty()", "true"),
+            Scenario.LOST_VOLUME,
+            "Ungrouped",
+            "!context.followers.nodes(Ungrouped::canJoinNewGroup).isEmpty()",
+            "true"),
     ONE_PROCESS_PER_ID(Scenario.CLONE, "Followers", "all.stream().anyMatch(follower::isRivalOf)", "false");
 
     final Scenario scenario;

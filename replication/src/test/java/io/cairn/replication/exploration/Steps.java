@@ -80,13 +80,13 @@ final class Steps {
     }
 
     static GroupState handshake(GroupState state, int replica, int primary, boolean isAnswered) {
-        GroupState next = state.then(replica, isAnswered ? "greets" : "gets no reply from", primary);
-        String greeting = next.apply(replica, new Event(Kind.DIAL, primary, ""));
-        String reply = next.apply(primary, new Event(Kind.GREET, replica, greeting));
+        GroupState next = state.then(replica, isAnswered ? "sends a hello to" : "gets no reply from", primary);
+        String hello = next.apply(replica, new Event(Kind.DIAL, primary, ""));
+        String reply = next.apply(primary, new Event(Kind.HELLO, replica, hello));
         if (isAnswered) {
             next.apply(replica, new Event(Kind.MEET, primary, reply, next.node(primary).wal));
             if (next.node(replica).primary == primary && next.node(primary).phase == Leader.Phase.LEADING) {
-                next.apply(primary, new Event(Kind.ATTACH, replica, greeting));
+                next.apply(primary, new Event(Kind.ATTACH, replica, hello));
             }
         }
         return next;

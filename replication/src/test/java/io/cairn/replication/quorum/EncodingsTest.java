@@ -10,14 +10,14 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the text encodings that nodes exchange and store. */
 class EncodingsTest {
-    private static final String GREETING = "returning b g 4:c 3:a/7/1:a,b,c/1:a,b 1000 0 priority_0";
+    private static final String HELLO = "returning b g 4:c 3:a/7/1:a,b,c/1:a,b 1000 0 priority_0";
     private static final String STATE = "g 4:c 3:a/7/1:a,b 1000 1 shard";
     private static final String ALPHABET = " :/,-019az_\r\n\u00ff";
 
     @Test
     void roundTripsAndIgnoresFieldsOfALaterVersion() {
-        assertEquals(GREETING, Greeting.parse(GREETING).encode());
-        assertEquals(GREETING + " run", Greeting.parse(GREETING + " run more").encode());
+        assertEquals(HELLO, QuorumHello.parse(HELLO).encode());
+        assertEquals(HELLO + " run", QuorumHello.parse(HELLO + " run more").encode());
         assertEquals(STATE, VoterState.parse(STATE).encode());
         assertEquals(VoterState.NONE, VoterState.parse(VoterState.NONE.encode()));
     }
@@ -25,7 +25,7 @@ class EncodingsTest {
     @Seeded(runs = 3, longRuns = 100)
     void rejectsCorruptTextOrParsesItConsistently(long seed) {
         Random random = new Random(seed);
-        fuzz(random, GREETING, Greeting::parse, Greeting::encode);
+        fuzz(random, HELLO, QuorumHello::parse, QuorumHello::encode);
         fuzz(random, STATE, VoterState::parse, VoterState::encode);
     }
 

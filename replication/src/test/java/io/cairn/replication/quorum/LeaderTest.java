@@ -156,18 +156,18 @@ class LeaderTest {
     }
 
     private Follower connect(String id, String run, long logged) {
-        Follower follower = leader.attach(new Greeting(Greeting.Role.REDIRECTED, adopter(id), run));
+        Follower follower = leader.attach(new QuorumHello(QuorumHello.Role.REDIRECTED, adopter(id), run));
         leader.caughtUp(follower);
         leader.logged(follower, logged);
         return follower;
     }
 
-    private void greet(String report) {
+    private void answerHello(String report) {
         reply("returning " + report);
     }
 
-    private Greeting.Role reply(String greeting) {
-        return Objects.requireNonNull(leader.greet(Greeting.parse(greeting), ADDRESS))
+    private QuorumHello.Role reply(String hello) {
+        return Objects.requireNonNull(leader.answerHello(QuorumHello.parse(hello), ADDRESS))
                 .role();
     }
 
@@ -187,7 +187,7 @@ class LeaderTest {
     @Test
     void confirmsAProbeWithBothQuorumsOfAChange() {
         start(1, "g 1:a 1:a/2/1:a,c/1:a,b - 0 -");
-        Follower leaving = leader.attach(Greeting.parse("redirected b g 1:a 1:a/1/1:a,b 100 0 eligible run"));
+        Follower leaving = leader.attach(QuorumHello.parse("redirected b g 1:a 1:a/1/1:a,b 100 0 eligible run"));
         leader.logged(leaving, 100);
         Follower joining = connect("c", 100);
         node.pendingProbe = 5;
@@ -260,10 +260,10 @@ class LeaderTest {
         leader.detach(original);
         connect("b", "second", 100);
         assertEquals(50, node.committed);
-        assertEquals(Greeting.Role.DUPLICATE, reply("redirected b g 1:a 1:a/1/1:a,b 100 0 eligible second"));
-        assertEquals(Greeting.Role.DUPLICATE, reply("redirected a g 1:a 1:a/1/1:a,b 100 0 eligible third"));
-        assertEquals(Greeting.Role.PRIMARY, reply("redirected b g 1:a 1:a/1/1:a,b 50 0 eligible first"));
-        assertEquals(Greeting.Role.PRIMARY, reply("redirected renamed g 1:a 1:a/1/1:a,b 50 1 eligible second"));
+        assertEquals(QuorumHello.Role.DUPLICATE, reply("redirected b g 1:a 1:a/1/1:a,b 100 0 eligible second"));
+        assertEquals(QuorumHello.Role.DUPLICATE, reply("redirected a g 1:a 1:a/1/1:a,b 100 0 eligible third"));
+        assertEquals(QuorumHello.Role.PRIMARY, reply("redirected b g 1:a 1:a/1/1:a,b 50 0 eligible first"));
+        assertEquals(QuorumHello.Role.PRIMARY, reply("redirected renamed g 1:a 1:a/1/1:a,b 50 1 eligible second"));
     }
 
     @Test
@@ -282,7 +282,7 @@ class LeaderTest {
         start(2, "g 1:c 1:c/1/2:a,b,c,d,e - 0 -");
         reply("redirected b g 2:a 1:c/1/2:a,b,c,d,e 200 0 eligible original");
         reply("redirected b g 2:a 1:c/1/2:a,b,c,d,e 10 0 eligible copy");
-        greet("d g 2:a 1:c/1/2:a,b,c,d,e 10 0 eligible");
+        answerHello("d g 2:a 1:c/1/2:a,b,c,d,e 10 0 eligible");
         assertEquals(200, node.donor.offset());
     }
 
@@ -301,8 +301,8 @@ class LeaderTest {
     @Test
     void overrideFirstFetchesFromTheMostAdvancedConnectedMember() {
         start(1, "g 1:d 1:d/1/1:a,b,c,d,e - 0 -");
-        greet("b g 2:a 1:d/1/1:a,b,c,d,e 150 0 eligible");
-        greet("c g 2:a 1:d/1/1:a,b,c,d,e 200 1 eligible");
+        answerHello("b g 2:a 1:d/1/1:a,b,c,d,e 150 0 eligible");
+        answerHello("c g 2:a 1:d/1/1:a,b,c,d,e 200 1 eligible");
         leader.require(0);
         assertEquals("c", node.donor.node());
         assertEquals(1, node.required, "clients wait for the fetch");
@@ -316,11 +316,11 @@ class LeaderTest {
     @Test
     void foundsAGroupOnlyWithAnEligibleReplicaThatIsInNone() {
         start(1, VoterState.NONE.encode());
-        assertEquals(Greeting.Role.CANDIDATE, reply("redirected b other 1:x 1:x/1/1:b,x 500 0 eligible"));
-        leader.caughtUp(leader.attach(Greeting.parse("redirected c - " + Epoch.NONE + " - 0 1 backup_follower")));
+        assertEquals(QuorumHello.Role.CANDIDATE, reply("redirected b other 1:x 1:x/1/1:b,x 500 0 eligible"));
+        leader.caughtUp(leader.attach(QuorumHello.parse("redirected c - " + Epoch.NONE + " - 0 1 backup_follower")));
         assertEquals(VoterState.NONE, voter.state());
         assertFalse(leader.hasCompleteWal());
-        leader.caughtUp(leader.attach(Greeting.parse("redirected d - " + Epoch.NONE + " - 0 1 eligible")));
+        leader.caughtUp(leader.attach(QuorumHello.parse("redirected d - " + Epoch.NONE + " - 0 1 eligible")));
         assertTrue(leader.hasCompleteWal());
         assertEquals(Set.of("a"), membership().current().members());
     }
@@ -344,7 +344,8 @@ class LeaderTest {
                 "primary x - " + Epoch.NONE + " - 500 1 eligible",
                 "primary b g 1:b 1:b/9/0:b 500 0 eligible")) {
             for (Voter.Relation relation : Voter.Relation.values()) {
-                assertEquals(Voter.Decision.REFUSE, voter.meet("elsewhere:1", Greeting.parse(reply), relation), reply);
+                assertEquals(
+                        Voter.Decision.REFUSE, voter.meet("elsewhere:1", QuorumHello.parse(reply), relation), reply);
                 assertEquals(Voter.Decision.REFUSE, voter.meet("elsewhere:1", null, relation));
             }
         }
@@ -358,7 +359,9 @@ class LeaderTest {
         start(0, VoterState.NONE.encode());
         leader.stop();
         voter.meet(
-                "primary:1", Greeting.parse("primary x - " + Epoch.NONE + " - 500 1 eligible"), Voter.Relation.PREFIX);
+                "primary:1",
+                QuorumHello.parse("primary x - " + Epoch.NONE + " - 500 1 eligible"),
+                Voter.Relation.PREFIX);
         assertFalse(voter.mayLackCommittedWrites(1, true));
         assertTrue(voter.mayLackCommittedWrites(1, false));
         assertFalse(voter.mayLackCommittedWrites(0, false));
@@ -410,16 +413,16 @@ class LeaderTest {
     @Test
     void doesNotReuseAnEpochThatItsRestoredCopyHasForgotten() {
         start(1, "g 1:a 1:a/1/1:a,b - 1 -");
-        greet("c g 1:a - 0 1 eligible");
+        answerHello("c g 1:a - 0 1 eligible");
         assertEquals(new Epoch(2, "a"), voter.state().fence());
-        greet("b g 2:a 2:a/2/1:a,b 100 0 eligible");
+        answerHello("b g 2:a 2:a/2/1:a,b 100 0 eligible");
         assertTrue(voter.state().fence().number() > 2);
     }
 
     @Test
     void doesNotTrustACopyFromBeforeTheFirstReplicaJoined() {
         start(1, "g 1:a 1:a/0/1:a - 1 -");
-        greet("b g 2:b 2:b/5/1:a,b 500 0 eligible");
+        answerHello("b g 2:b 2:b/5/1:a,b 500 0 eligible");
         node.millis += 2000;
         leader.tick();
         assertEquals(Leader.Phase.ELECTING, leader.phase());
@@ -429,7 +432,7 @@ class LeaderTest {
     @Test
     void emptiedPrimaryWaitsIfItsFirstFormerReplicaHasNotCaughtUp() {
         start(1, VoterState.NONE.encode());
-        greet("b old 3:x - 0 1 eligible");
+        answerHello("b old 3:x - 0 1 eligible");
         assertEquals(Leader.Phase.ELECTING, leader.phase());
     }
 
@@ -437,7 +440,7 @@ class LeaderTest {
     void keepsItsProgressWhenPointedAtAReplicaThatIsBehind() {
         start(1, "g 1:a 1:a/1/1:a,b - 0 -");
         leader.stop();
-        Greeting behind = Greeting.parse("replica b g 1:a 1:a/1/1:a,b 99 0 eligible");
+        QuorumHello behind = QuorumHello.parse("replica b g 1:a 1:a/1/1:a,b 99 0 eligible");
         assertEquals(Voter.Decision.REFUSE, voter.meet("127.0.0.1:1", behind, Voter.Relation.PREFIX));
         assertFalse(voter.state().mayHaveLostTail());
     }
@@ -445,13 +448,13 @@ class LeaderTest {
     @Test
     void recoversWhenAReplicaShowsThatAnIntactLookingWalIsShort() {
         start(1, "g 1:a 1:a/1/1:a,b - 0 -");
-        greet("b g 1:a 1:a/1/1:a,b 101 0 eligible");
-        greet("b g 2:a 1:a/1/1:a,b 101 0 eligible");
+        answerHello("b g 1:a 1:a/1/1:a,b 101 0 eligible");
+        answerHello("b g 2:a 1:a/1/1:a,b 101 0 eligible");
         assertEquals(Leader.Phase.FETCHING, leader.phase());
     }
 
     @Test
-    void rebootedPrimaryChoosesNoEpochUntilAReplicaGreets() {
+    void rebootedPrimaryChoosesNoEpochUntilAReplicaConnects() {
         start(1, "g 1:a 1:a/1/1:a,b,c - 1 -");
         node.millis += 60_000;
         leader.tick();
@@ -460,14 +463,14 @@ class LeaderTest {
         assertFalse(leader.hasCompleteWal());
         assertEquals(100, voter.state().maxOffset(), "what it logs meanwhile does not count");
 
-        greet("b g 1:a 1:a/1/1:a,b,c 100 0 eligible");
+        answerHello("b g 1:a 1:a/1/1:a,b,c 100 0 eligible");
         assertEquals(new Epoch(2, "a"), voter.state().fence());
     }
 
     @Test
     void bytesFromALaterPrimaryAreNoSignOfALostTail() {
         start(1, "g 1:a 1:a/1/1:a,b,c - 0 -");
-        greet("c g 2:b 1:a/1/1:a,b,c 101 0 eligible");
+        answerHello("c g 2:b 1:a/1/1:a,b,c 101 0 eligible");
         assertFalse(voter.state().mayHaveLostTail());
     }
 
@@ -496,7 +499,7 @@ class LeaderTest {
         leader.departed("x"::equals);
         Follower member = connect("b", 100);
         assertEquals(Eligibility.NOT_IN_SHARD, leader.eligibility(connect("x", 100)));
-        greet("x g 7:x 1:a/1/1:a,b 100 0 eligible");
+        answerHello("x g 7:x 1:a/1/1:a,b 100 0 eligible");
         node.millis += 1001;
         member.heard(node.millis);
         leader.tick();
@@ -505,27 +508,27 @@ class LeaderTest {
     }
 
     @Test
-    void groupWithoutWritesGivesWayToAnother() {
+    void primaryOfAGroupWithoutWritesStepsDownForAnotherGroup() {
         node.isEmpty = true;
         start(1, "new 1:a 1:a/2/1:a,n - 0 -");
-        assertEquals(Greeting.Role.PRIMARY, reply("redirected b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
+        assertEquals(QuorumHello.Role.PRIMARY, reply("redirected b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
         assertEquals("new", voter.state().group(), "a mistaken REPLICAOF changes nothing");
-        assertEquals(Greeting.Role.CANDIDATE, reply("returning b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
+        assertEquals(QuorumHello.Role.CANDIDATE, reply("returning b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
         assertEquals("old", voter.state().group());
     }
 
     @Test
     void groupWithWritesStopsUntilTheFormerReplicasHaveLeftTheirGroup() {
         start(1, "new 1:a 1:a/2/1:a,n - 0 -");
-        assertEquals(Greeting.Role.PRIMARY, reply("redirected b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
-        greet("b old 3:x 3:x/1/1:b,c,x 500 0 eligible");
-        greet("c old 3:x 3:x/1/1:b,c,x 500 0 eligible");
+        assertEquals(QuorumHello.Role.PRIMARY, reply("redirected b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
+        answerHello("b old 3:x 3:x/1/1:b,c,x 500 0 eligible");
+        answerHello("c old 3:x 3:x/1/1:b,c,x 500 0 eligible");
         assertEquals(new Leader.Status(Leader.Phase.DISPUTED, false, Set.of("b", "c")), leader.status());
 
         reply("redirected b - " + Epoch.NONE + " - 500 1 eligible");
         reply("redirected c old 3:x 3:x/1/1:b,c,x 500 0 eligible"); // it has restarted
         assertEquals(Leader.Phase.DISPUTED, leader.phase());
-        assertEquals(Greeting.Role.PRIMARY, reply("redirected c - " + Epoch.NONE + " - 500 1 eligible"));
+        assertEquals(QuorumHello.Role.PRIMARY, reply("redirected c - " + Epoch.NONE + " - 500 1 eligible"));
     }
 
     @ParameterizedTest
@@ -533,9 +536,9 @@ class LeaderTest {
     void overrideEndsADisputeForGood(String state) {
         start(1, state);
         if (leader.hasCompleteWal()) {
-            greet("b old 3:x 3:x/1/1:b,c,x 500 0 eligible");
+            answerHello("b old 3:x 3:x/1/1:b,c,x 500 0 eligible");
         }
         assertTrue(leader.force());
-        assertEquals(Greeting.Role.PRIMARY, reply("returning b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
+        assertEquals(QuorumHello.Role.PRIMARY, reply("returning b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
     }
 }

@@ -320,7 +320,7 @@ class ReplicaLinkTest {
         message();
         follow();
         assertEquals("", synchronize(history(PRIMARY, id, common + 1)));
-        assertEquals(LinkState.GO_BACK, link.state());
+        assertEquals(LinkState.REWIND, link.state());
         link.tick();
         onSnapshot.remove().run();
         run();
@@ -394,7 +394,7 @@ class ReplicaLinkTest {
         follow();
         String ids = "+OK " + PRIMARY + " " + id + ":" + common;
         synchronizeWithoutInfo(ids);
-        assertEquals(LinkState.GO_BACK, link.state());
+        assertEquals(LinkState.REWIND, link.state());
         onSnapshot.remove().run();
         run();
         assertEquals(lost, savedWrites());

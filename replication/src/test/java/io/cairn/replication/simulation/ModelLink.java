@@ -2,8 +2,8 @@ package io.cairn.replication.simulation;
 
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Follower;
-import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
 import java.util.List;
@@ -72,13 +72,13 @@ final class ModelLink {
         this.up = new Direction(replica, primary);
         this.down = new Direction(primary, replica);
         this.address = "node:" + primary.port;
-        Greeting greeting = replica.voter.greeting(address);
-        reported = greeting.report();
+        QuorumHello hello = replica.voter.hello(address);
+        reported = hello.report();
         up.send(() -> {
             primary.feeds.add(this);
-            Greeting reply = primary.greet(Greeting.parse(greeting.encode()), replica);
+            QuorumHello reply = primary.answerHello(QuorumHello.parse(hello.encode()), replica);
             List<Integer> history = List.copyOf(primary.wal);
-            down.send(() -> meet(greeting, reply, history));
+            down.send(() -> meet(hello, reply, history));
         });
     }
 
@@ -104,7 +104,7 @@ final class ModelLink {
         }
     }
 
-    private void meet(Greeting hello, Greeting reply, List<Integer> history) {
+    private void meet(QuorumHello hello, QuorumHello reply, List<Integer> history) {
         int common = replica.commonPrefix(history);
         Voter.Relation relation = common == replica.wal.size() ? Voter.Relation.PREFIX : Voter.Relation.DIVERGED;
         Report before = replica.voter.report();
@@ -126,7 +126,7 @@ final class ModelLink {
         up.send(() -> psync(hello, position));
     }
 
-    private void psync(Greeting hello, int position) {
+    private void psync(QuorumHello hello, int position) {
         boolean isLeading = primary.leader.phase() == Leader.Phase.LEADING;
         if (!isLeading && !primary.isLinkUp()) {
             close();

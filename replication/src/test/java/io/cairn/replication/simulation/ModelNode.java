@@ -2,9 +2,9 @@ package io.cairn.replication.simulation;
 
 import io.cairn.replication.quorum.Address;
 import io.cairn.replication.quorum.Eligibility;
-import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.LocalNode;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.replication.quorum.VoterState;
@@ -167,10 +167,10 @@ final class ModelNode implements LocalNode, Leader.Host {
         return common;
     }
 
-    Greeting greet(Greeting greeting, ModelNode from) {
-        Greeting reply = leader.greet(greeting, new Address("", from.port));
-        Greeting.Role role = isLinkUp() ? Greeting.Role.REPLICA : Greeting.Role.DISCONNECTED;
-        return reply != null ? reply : voter.greeting(role);
+    QuorumHello answerHello(QuorumHello hello, ModelNode from) {
+        QuorumHello reply = leader.answerHello(hello, new Address("", from.port));
+        QuorumHello.Role role = isLinkUp() ? QuorumHello.Role.REPLICA : QuorumHello.Role.DISCONNECTED;
+        return reply != null ? reply : voter.hello(role);
     }
 
     boolean isLinkUp() {

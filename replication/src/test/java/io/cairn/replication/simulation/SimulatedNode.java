@@ -28,7 +28,7 @@ import io.cairn.replication.primary.ReplicaHello;
 import io.cairn.replication.primary.Resync;
 import io.cairn.replication.quorum.Address;
 import io.cairn.replication.quorum.Eligibility;
-import io.cairn.replication.quorum.Greeting;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.replica.Connector;
 import io.cairn.replication.replica.LinkContext;
 import io.cairn.snapshot.digest.DumpDiff;
@@ -539,9 +539,10 @@ final class SimulatedNode {
                 hello = hello.withPort(Integer.parseInt(first));
                 reply("+OK\r\n");
             } else if (first.startsWith(Capabilities.QUORUM)) {
-                Greeting greeting = Greeting.parse(first.substring(Capabilities.QUORUM.length()));
-                hello = hello.withGreeting(greeting);
-                Greeting own = replication.greet(greeting, new Address(end.remoteHost(), hello.listeningPort()));
+                QuorumHello quorumHello = QuorumHello.parse(first.substring(Capabilities.QUORUM.length()));
+                hello = hello.withQuorumHello(quorumHello);
+                QuorumHello own =
+                        replication.answerHello(quorumHello, new Address(end.remoteHost(), hello.listeningPort()));
                 reply("+" + Capabilities.QUORUM_REPLY + own.encode() + "\r\n");
             } else if (first.equals(Capabilities.HEARTBEATS)) {
                 hello = hello.withCapability(first);

@@ -38,8 +38,8 @@ final class ShutdownSequence {
 
     /** Runs SHUTDOWN: saves the RDB file if required, then starts the exit. Without FORCE, a failed save cancels it. */
     void onCommand(@Nullable Boolean save, boolean force) {
-        boolean isWanted = save != null ? save : savePoints.savesAtEnd();
-        if (isWanted && !parts.loading().isInProgress()) {
+        boolean shouldSave = save != null ? save : savePoints.savesAtEnd();
+        if (shouldSave && !parts.loading().isInProgress()) {
             try {
                 saveLast();
             } catch (CommandException e) {

@@ -119,8 +119,8 @@ final class Supervision {
 
     private static @Nullable String notifySocket(Configuration configuration) {
         String supervised = configuration.text(Directives.SUPERVISED);
-        boolean isWanted = supervised.equals("systemd") || supervised.equals("auto");
+        boolean isEnabled = supervised.equals("systemd") || supervised.equals("auto");
         String socket = System.getenv("NOTIFY_SOCKET");
-        return isWanted && socket != null && !socket.isEmpty() ? socket : null;
+        return isEnabled && socket != null && !socket.isEmpty() ? socket : null;
     }
 }

@@ -46,8 +46,8 @@ final class BlobCollection {
         double share = before > 0 ? RocksTuning.BLOB_GARBAGE_MAX : START_SHARE;
         long bytes = database.property(family, "rocksdb.live-blob-file-size");
         long garbage = database.property(family, "rocksdb.live-blob-file-garbage-size");
-        boolean isWanted = bytes > 0 && (forced > 0 || garbage >= share * bytes);
-        double cutoff = isWanted ? cutoff(bytes - garbage, usableBytes) : 0;
+        boolean isDue = bytes > 0 && (forced > 0 || garbage >= share * bytes);
+        double cutoff = isDue ? cutoff(bytes - garbage, usableBytes) : 0;
         if (cutoff == before) {
             return;
         }

@@ -77,7 +77,7 @@ public final class CheckCommand implements Callable<Integer> {
         console.line(
                 "%s is %s: errors=%d warnings=%d keys=%d files=%d wal=%d..%d",
                 directory,
-                report.errors() > 0 ? "corrupt" : "sound",
+                report.errors() > 0 ? "corrupt" : "healthy",
                 report.errors(),
                 report.warnings(),
                 report.keys(),

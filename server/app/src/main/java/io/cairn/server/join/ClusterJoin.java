@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  *
  * <ul>
  *   <li>Slots are assigned only while all nodes answer, and none knows a node outside the layout. A node with keys keeps
- *       their slots; see {@link Founding}.
+ *       their slots; see {@link ClusterBootstrap}.
  *   <li>Two nodes meet only if one is new or they have a node in common, so clusters are never merged.
  *   <li>A node with slots, or a replica of one, keeps its role. Failovers are left to the cluster.
  *   <li>A node is forgotten only if it has no slots and another node has taken its place.
@@ -100,7 +100,7 @@ final class ClusterJoin {
 
     /** Returns what {@link #create} would do, or fails if the restored nodes do not form a cluster. */
     Map<NodeView, BitSet> plan(EmptyShards empty) throws IOException {
-        return new Founding(layout, survey.all()).plan(empty.in(layout));
+        return new ClusterBootstrap(layout, survey.all()).plan(empty.in(layout));
     }
 
     /** Gives one node of each shard its slots, and introduces these nodes. The others then {@link #join}. */
@@ -140,7 +140,7 @@ final class ClusterJoin {
 
     /** Fails if restored nodes claim the same slot, for the case that one of them has keys in all slots. */
     void requireDisjointRestores() throws IOException {
-        Founding.requireDisjoint(
+        ClusterBootstrap.requireDisjoint(
                 survey.all().stream().filter(NodeView::isRestored).toList());
     }
 

@@ -86,7 +86,7 @@ public final class GroupCreateCommand implements Callable<Integer> {
         rounds.repeat(console, () -> checkSettings(layout));
         rounds.repeat(console, () -> {
             ClusterJoin join = new ClusterJoin(layout, login, change -> {});
-            new GroupFounding(layout, join).foundIfNew(true);
+            new GroupBootstrap(layout, join).bootstrapIfNew(true);
             join.joinAll();
             List<NodeView> all = join.survey().all();
             for (NodeView node : all) {

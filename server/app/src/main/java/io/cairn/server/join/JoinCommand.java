@@ -145,7 +145,7 @@ public final class JoinCommand implements Callable<Integer> {
             // Otherwise all nodes would keep querying each other.
             ClusterJoin join = new ClusterJoin(layout, login, console::say);
             if (join.isGroup()) {
-                new GroupFounding(layout, join).foundIfNew(self.equals(layout.first()));
+                new GroupBootstrap(layout, join).bootstrapIfNew(self.equals(layout.first()));
             } else if (join.canCreate()) {
                 if (self.equals(layout.first())) {
                     join.create(empty);

@@ -36,7 +36,7 @@ public final class PartialSort<T> {
     }
 
     /** Whether any of the items from {@code from} (inclusive) to {@code end} (exclusive) is wanted. */
-    private boolean isWanted(int from, int end) {
+    private boolean overlapsRange(int from, int end) {
         return first < end && last >= from;
     }
 
@@ -70,10 +70,10 @@ public final class PartialSort<T> {
             int above = equalHigh - high;
             swapRuns(start, low, Math.min(equalLow - start, below));
             swapRuns(low, after, Math.min(above, after - equalHigh - 1));
-            if (below > 1 && isWanted(start, start + below)) {
+            if (below > 1 && overlapsRange(start, start + below)) {
                 sort(start, start + below);
             }
-            if (above <= 1 || !isWanted(after - above, after)) {
+            if (above <= 1 || !overlapsRange(after - above, after)) {
                 return;
             }
             start = after - above;

@@ -15,7 +15,7 @@ import java.util.List;
  *   <li>Reservations are granted in FIFO order. A single client can get the entire budget.
  *   <li>A client that extends its reservation, for the next large argument of a request, goes before clients that have
  *       none. If all holders wait for more, none would ever release any, so one is allowed to exceed the budget.
- *   <li>A stalled client cannot block others for long ({@link HeapShare#isStuck}).
+ *   <li>A stalled client cannot block others for long ({@link HeapShare#isStalled}).
  *   <li>Rows count while they are on the heap, because they hold the values of large requests.
  * </ul>
  *

@@ -136,7 +136,7 @@ public final class HeapShare {
      * @param isServed whether the client is waiting for the server
      * @param isSending whether the client has sent a partial request
      */
-    public boolean isStuck(long nowMillis, boolean isServed, boolean isSending) {
+    public boolean isStalled(long nowMillis, boolean isServed, boolean isSending) {
         boolean blocksOthers = heapBudget.waiting() > 0 || heapBudget.isTight() || isUnauthenticated();
         boolean isExcused = isServed
                 || movedBytes >= MIN_MOVED_BYTES

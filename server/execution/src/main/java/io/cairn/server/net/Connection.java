@@ -114,8 +114,8 @@ final class Connection extends ChannelInboundHandlerAdapter
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
         session = loop.opened(this);
-        BooleanSupplier isPrimary = channel.hasAttr(RelayGreeting.NEEDS_PRIMARY)
-                ? channel.attr(RelayGreeting.NEEDS_PRIMARY).get()
+        BooleanSupplier isPrimary = channel.hasAttr(RelayPreamble.NEEDS_PRIMARY)
+                ? channel.attr(RelayPreamble.NEEDS_PRIMARY).get()
                 : null;
         if (isPrimary != null && !isPrimary.getAsBoolean()) {
             kill(); // The node was demoted during the TLS handshake.
@@ -409,7 +409,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         flow.hasProgressed();
         if (limit.isOver(replyQueue.waitingBytes()) || isOverFor(limit, nowMillis)) {
             overrun();
-        } else if (share.isStuck(nowMillis, waitsForServer(), decoder().isWithinRequest())) {
+        } else if (share.isStalled(nowMillis, waitsForServer(), decoder().isWithinRequest())) {
             end("client is stalled while other clients wait for heap", loop.counters().evictedClients);
         }
     }

@@ -205,7 +205,7 @@ public final class Network implements AutoCloseable {
         serve(channel, isSecure);
         PrimaryRoute ofGroup = route;
         if (ofGroup != null) {
-            channel.pipeline().addFirst(new RelayGreeting(ofGroup, services.clients(), isSecure, Network::hasLoggedIn));
+            channel.pipeline().addFirst(new RelayPreamble(ofGroup, services.clients(), isSecure, Network::hasLoggedIn));
         }
     }
 
@@ -216,7 +216,7 @@ public final class Network implements AutoCloseable {
 
     private void relay(Channel channel, boolean isSecure, Relays relays) {
         Consumer<Channel> here = client -> {
-            client.attr(RelayGreeting.NEEDS_PRIMARY).set(relays.route()::isPrimary);
+            client.attr(RelayPreamble.NEEDS_PRIMARY).set(relays.route()::isPrimary);
             serve(client, isSecure);
         };
         if (relays.route().acceptsClients()) {

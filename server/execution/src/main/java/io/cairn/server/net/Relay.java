@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   WAITING --this node is the primary--> an ordinary {@link Connection}
- *   WAITING --the primary accepts the {@link RelayGreeting}--> RELAYING --the primary changes--> DRAINING --> closed
+ *   WAITING --the primary accepts the {@link RelayPreamble}--> RELAYING --the primary changes--> DRAINING --> closed
  *   WAITING --no primary in time, or the client gives up--> closed
  * </pre>
  *
@@ -136,7 +136,7 @@ final class Relay extends ChannelInboundHandlerAdapter {
         upstream = connecting.channel();
         connecting.addListener(done -> {
             if (done.isSuccess()) {
-                connecting.channel().writeAndFlush(RelayGreeting.of(isLoopback));
+                connecting.channel().writeAndFlush(RelayPreamble.of(isLoopback));
             } else if (number == attempt) {
                 LOG.debug("cannot connect to the primary, retrying address={}", address, done.cause());
                 abandonAttempt();
@@ -288,7 +288,7 @@ final class Relay extends ChannelInboundHandlerAdapter {
             }
             if (state == State.WAITING && hasWaited && isInputEnded) {
                 client.close();
-            } else if (state == State.WAITING && bytes.getByte(bytes.readerIndex()) == RelayGreeting.ACCEPTED) {
+            } else if (state == State.WAITING && bytes.getByte(bytes.readerIndex()) == RelayPreamble.ACCEPTED) {
                 bytes.skipBytes(1);
                 release(State.RELAYING, request -> forward(request, client, ctx.channel()));
                 if (isInputEnded) {

@@ -28,8 +28,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * The connections of the primary port that wait for a primary or are relayed to it, and the limits that they share.
  *
  * <p>Each counts twice towards {@code maxclients}, because it needs two descriptors. All of them together buffer at most
- * an eighth of the direct memory. A relay cannot see whether a client has logged in, so the primary {@linkplain RelayGreeting
- * closes} one that has not. That end may not reach a client that does not read, which therefore gives way to a new one.
+ * an eighth of the direct memory. A relay cannot see whether a client has logged in, so the primary {@linkplain RelayPreamble
+ * closes} one that has not. That end may not reach a client that does not read, which is therefore evicted for a new one.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -32,7 +32,7 @@ final class SocketFlow {
     private boolean stopped;
     private boolean watched; // a progress check is scheduled
     private long extraInputBytes; // extra input allowed while the client reads no replies
-    private long stuckMillis; // time during which no more input could be allowed
+    private long stalledMillis; // time during which no more input could be allowed
     private long progress;
     private boolean moved; // there was traffic since the last idle check
     private long movedMillis;
@@ -96,10 +96,10 @@ final class SocketFlow {
         watched = false;
         if (hasProgressed()) {
             extraInputBytes = 0;
-            stuckMillis = 0;
+            stalledMillis = 0;
         } else if (!loop.heapBudget().isTight()) {
             extraInputBytes += EXTRA_INPUT_BYTES;
-        } else if ((stuckMillis += CHECK_MILLIS) > MAX_STALL_MILLIS) {
+        } else if ((stalledMillis += CHECK_MILLIS) > MAX_STALL_MILLIS) {
             connection.end(
                     "client sends without reading while client heap usage is high", loop.counters().evictedClients);
             return;

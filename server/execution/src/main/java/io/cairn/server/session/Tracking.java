@@ -201,8 +201,8 @@ public final class Tracking implements Watches.Observer {
     /** Whether the client may cache the reply. A script's keys are tracked by the commands that read them. */
     private boolean mayCache(Command command) {
         Mode now = mode;
-        boolean isWanted = now.optIn() ? Boolean.TRUE.equals(caching) : !now.optOut() || caching == null;
-        return isWanted && command.is(Flag.READONLY) && !command.is(Flag.RUNS_SCRIPT);
+        boolean isTracked = now.optIn() ? Boolean.TRUE.equals(caching) : !now.optOut() || caching == null;
+        return isTracked && command.is(Flag.READONLY) && !command.is(Flag.RUNS_SCRIPT);
     }
 
     /** Is called after the reply to each request, also to one that was refused. That uses up CLIENT CACHING. */

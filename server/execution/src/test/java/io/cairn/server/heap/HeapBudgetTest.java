@@ -137,40 +137,40 @@ class HeapBudgetTest {
     }
 
     /** Asks once a second for so long; the last answer. */
-    private boolean isStuckAfter(int seconds, HeapShare share) {
-        boolean isStuck = false;
+    private boolean isStalledAfter(int seconds, HeapShare share) {
+        boolean isStalled = false;
         for (int i = 0; i < seconds; i++) {
             nowMillis += 1000;
-            isStuck = share.isStuck(nowMillis, false, false);
+            isStalled = share.isStalled(nowMillis, false, false);
         }
-        return isStuck;
+        return isStalled;
     }
 
     @Test
     void idleClientIsStuckWhileOthersWait() {
         HeapShare idle = take("idle", 100);
         HeapShare waits = take("waits", 1);
-        assertFalse(isStuckAfter(11, idle)); // since when is not known at first
-        assertTrue(isStuckAfter(1, idle));
-        assertFalse(waits.isStuck(nowMillis, true, false));
-        assertFalse(idle.isStuck(nowMillis, true, false)); // it waits for the server
-        assertFalse(isStuckAfter(10, idle));
+        assertFalse(isStalledAfter(11, idle)); // since when is not known at first
+        assertTrue(isStalledAfter(1, idle));
+        assertFalse(waits.isStalled(nowMillis, true, false));
+        assertFalse(idle.isStalled(nowMillis, true, false)); // it waits for the server
+        assertFalse(isStalledAfter(10, idle));
         idle.moved(1 << 20);
-        assertFalse(isStuckAfter(1, idle));
+        assertFalse(isStalledAfter(1, idle));
         idle.moved(1000);
-        assertTrue(isStuckAfter(11, idle));
+        assertTrue(isStalledAfter(11, idle));
         waits.withdraw();
-        assertFalse(isStuckAfter(1, idle)); // nobody waits
+        assertFalse(isStalledAfter(1, idle)); // nobody waits
     }
 
     @Test
     void serverStallDoesNotCountTowardsBeingStuck() {
         HeapShare idle = take("idle", 100);
         take("waits", 1);
-        assertFalse(isStuckAfter(5, idle));
+        assertFalse(isStalledAfter(5, idle));
         nowMillis += 60_000;
-        assertFalse(isStuckAfter(5, idle));
-        assertTrue(isStuckAfter(2, idle));
+        assertFalse(isStalledAfter(5, idle));
+        assertTrue(isStalledAfter(2, idle));
     }
 
     /** Then everybody's messages are slowed down. */
@@ -178,14 +178,14 @@ class HeapBudgetTest {
     void idleClientWithMuchMemoryIsStuckUnderMemoryPressure() {
         HeapShare idle = new HeapShare(heapBudget, () -> {});
         heapBudget.hold(idle, 15 << 20);
-        assertFalse(isStuckAfter(20, idle)); // there is enough for all
+        assertFalse(isStalledAfter(20, idle)); // there is enough for all
         HeapShare other = new HeapShare(heapBudget, () -> {});
         heapBudget.hold(other, 2 << 20);
         assertTrue(heapBudget.isTight());
-        assertFalse(isStuckAfter(10, idle));
-        assertTrue(isStuckAfter(1, idle));
+        assertFalse(isStalledAfter(10, idle));
+        assertTrue(isStalledAfter(1, idle));
         heapBudget.hold(other, -2 << 20);
-        assertFalse(isStuckAfter(1, idle));
+        assertFalse(isStalledAfter(1, idle));
     }
 
     /** Clients take one to three times, in any order, and leave at any time: everybody is let in, none waits for ever. */
@@ -263,15 +263,15 @@ class HeapBudgetTest {
     @Test
     void unauthenticatedClientHasTenSecondsForARequest() {
         HeapShare unauthenticated = unauthenticated(() -> {});
-        assertFalse(isStuckAfter(20, unauthenticated));
-        unauthenticated.isStuck(nowMillis, false, true);
-        boolean isStuck = false;
+        assertFalse(isStalledAfter(20, unauthenticated));
+        unauthenticated.isStalled(nowMillis, false, true);
+        boolean isStalled = false;
         for (int i = 0; i < 11; i++) {
             nowMillis += 1000;
-            assertFalse(isStuck);
-            isStuck = unauthenticated.isStuck(nowMillis, false, true);
+            assertFalse(isStalled);
+            isStalled = unauthenticated.isStalled(nowMillis, false, true);
         }
-        assertTrue(isStuck);
+        assertTrue(isStalled);
     }
 
     @Test

@@ -27,8 +27,8 @@ final class ArchivingCrashIT {
     Path path;
 
     @AfterEach
-    void directoriesAreSound() throws IOException {
-        Soundness.requireAll(path);
+    void directoriesAreHealthy() throws IOException {
+        DirectoryHealth.requireAll(path);
     }
 
     @Seeded(runs = 1, longRuns = 30)

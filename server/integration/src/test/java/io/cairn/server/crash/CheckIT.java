@@ -129,9 +129,9 @@ class CheckIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory", "cluster"})
-    void acceptsSoundDirectory(String original) throws IOException {
+    void acceptsHealthyDirectory(String original) throws IOException {
         copy(original);
-        requireReport(0, "is sound: errors=0 warnings=0 keys=10 ");
+        requireReport(0, "is healthy: errors=0 warnings=0 keys=10 ");
         assertTrue(check("--json").out().contains("\"sound\":true,\"errors\":0,\"warnings\":0,\"keys\":10,"));
     }
 
@@ -189,7 +189,7 @@ class CheckIT {
         assertTrue(check("--json").out().contains("\"severity\":\"error\",\"kind\":\"corrupt_old_wal\""));
         Files.delete(file("wal", ".side", false));
         Files.delete(oldest);
-        requireReport(0, "is sound");
+        requireReport(0, "is healthy");
     }
 
     @Test

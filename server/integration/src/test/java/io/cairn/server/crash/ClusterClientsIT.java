@@ -101,9 +101,9 @@ class ClusterClientsIT {
     }
 
     @AfterEach
-    void directoriesAreSound() throws IOException {
+    void directoriesAreHealthy() throws IOException {
         testbed.stop();
-        Soundness.requireAll(testbed.directory());
+        DirectoryHealth.requireAll(testbed.directory());
     }
 
     @Test

@@ -58,9 +58,9 @@ class ClusterFailoverIT {
     }
 
     @AfterEach
-    void directoriesAreSound() throws IOException {
+    void directoriesAreHealthy() throws IOException {
         testbed.stop();
-        Soundness.requireAll(testbed.directory());
+        DirectoryHealth.requireAll(testbed.directory());
     }
 
     @Test

@@ -32,9 +32,9 @@ class ClusterReshardIT {
     final Testbed testbed = new Testbed();
 
     @AfterEach
-    void directoriesAreSound() throws IOException {
+    void directoriesAreHealthy() throws IOException {
         testbed.stop();
-        Soundness.requireAll(testbed.directory());
+        DirectoryHealth.requireAll(testbed.directory());
     }
 
     @Test

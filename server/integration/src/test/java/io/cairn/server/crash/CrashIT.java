@@ -77,7 +77,7 @@ class CrashIT {
                 }
                 int status = child.awaitEnd();
                 assertTrue(status == CrashChild.HALTED || status == 137, "status " + status + "\n" + child.messages());
-                Soundness.require(data);
+                DirectoryHealth.require(data);
                 Path copy = path.resolve("copy");
                 LiveDirectory.copy(data, copy);
                 CrashedState after = CrashedState.of(copy, memory);

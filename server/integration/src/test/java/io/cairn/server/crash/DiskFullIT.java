@@ -230,7 +230,7 @@ class DiskFullIT {
             client.succeed("SET", "more", "room");
             server.kill();
         }
-        Soundness.require(data);
+        DirectoryHealth.require(data);
         CrashedState.of(data, false);
     }
 

@@ -42,8 +42,8 @@ final class EqualitiesIT {
     Path path;
 
     @AfterEach
-    void directoriesAreSound() throws IOException {
-        Soundness.requireAll(path);
+    void directoriesAreHealthy() throws IOException {
+        DirectoryHealth.requireAll(path);
     }
 
     @Seeded(runs = 1, longRuns = 10)

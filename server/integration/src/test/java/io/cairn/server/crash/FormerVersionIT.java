@@ -111,7 +111,7 @@ class FormerVersionIT {
         assertTrue(expected.keys() >= 18, name + " " + expected);
         Path data = directory.resolve("data");
         boolean isNode = name.contains("cluster");
-        requireSound(data);
+        requireHealthy(data);
         String engine = name.contains("memory") ? "memory" : "rocksdb";
         String databases = name.equals(RELEASED) ? "300" : "16";
         String[] options = {"--engine", engine, "--databases", databases, "--dir", data.toString()};
@@ -130,7 +130,7 @@ class FormerVersionIT {
             }
             Files.delete(data.resolve("dump.rdb"));
         }
-        requireSound(data);
+        requireHealthy(data);
     }
 
     @Test
@@ -223,9 +223,9 @@ class FormerVersionIT {
         return store;
     }
 
-    private static void requireSound(Path data) throws IOException {
+    private static void requireHealthy(Path data) throws IOException {
         Map<String, String> before = Directories.snapshot(data);
-        Soundness.require(data);
+        DirectoryHealth.require(data);
         assertEquals(before, Directories.snapshot(data));
     }
 
@@ -241,7 +241,7 @@ class FormerVersionIT {
             expected = saved(client, directory.resolve("fresh"));
         }
         Path data = directory.resolve("data");
-        requireSound(data);
+        requireHealthy(data);
         for (int start = 0; start < 2; start++) {
             try (RunningServer server = RunningServer.start("--engine", engine, "--dir", data.toString());
                     RespClient client = new RespClient(server.port())) {

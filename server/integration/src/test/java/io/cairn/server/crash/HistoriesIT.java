@@ -46,8 +46,8 @@ class HistoriesIT {
     }
 
     @AfterEach
-    void directoriesAreSound() throws IOException {
-        Soundness.requireAll(path);
+    void directoriesAreHealthy() throws IOException {
+        DirectoryHealth.requireAll(path);
     }
 
     /** Both have written as many bytes since, so offsets tell nothing. */

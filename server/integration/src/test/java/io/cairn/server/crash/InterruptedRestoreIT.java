@@ -30,8 +30,8 @@ final class InterruptedRestoreIT {
     Path path;
 
     @AfterEach
-    void directoriesAreSound() throws IOException {
-        Soundness.requireAll(path);
+    void directoriesAreHealthy() throws IOException {
+        DirectoryHealth.requireAll(path);
     }
 
     @ParameterizedTest

@@ -105,9 +105,9 @@ class LargeMoveCrashIT {
     }
 
     @AfterEach
-    void directoriesAreSound() throws IOException {
+    void directoriesAreHealthy() throws IOException {
         testbed.stop();
-        Soundness.requireAll(testbed.directory());
+        DirectoryHealth.requireAll(testbed.directory());
     }
 
     @Test

@@ -341,7 +341,7 @@ class LogIT {
             String messages = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
             assertEquals(0, process.waitFor(), messages);
             if (command.size() == 1) {
-                assertTrue(Files.readString(output).contains("is sound: errors=0 warnings=0 keys=3 "));
+                assertTrue(Files.readString(output).contains("is healthy: errors=0 warnings=0 keys=3 "));
             } else {
                 assertTrue(Files.size(output) > (2L * heapMegabytes) << 20);
             }

@@ -46,7 +46,7 @@ final class LongValuesIT {
             work.on(server, client);
             flush(server);
         }
-        Soundness.require(directory);
+        DirectoryHealth.require(directory);
     }
 
     private static void flush(RunningServer server) {

@@ -35,8 +35,8 @@ final class PeersUnderLoadIT {
     Path path;
 
     @AfterEach
-    void directoriesAreSound() throws IOException {
-        Soundness.requireAll(path);
+    void directoriesAreHealthy() throws IOException {
+        DirectoryHealth.requireAll(path);
     }
 
     @Seeded(runs = 1, longRuns = 20)

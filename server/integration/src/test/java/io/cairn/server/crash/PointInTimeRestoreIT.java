@@ -65,8 +65,8 @@ final class PointInTimeRestoreIT {
     }
 
     @AfterEach
-    void directoriesAreSound() throws IOException {
-        Soundness.requireAll(path);
+    void directoriesAreHealthy() throws IOException {
+        DirectoryHealth.requireAll(path);
     }
 
     @Test

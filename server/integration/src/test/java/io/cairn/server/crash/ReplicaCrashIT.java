@@ -44,8 +44,8 @@ class ReplicaCrashIT {
     Path path;
 
     @AfterEach
-    void directoriesAreSound() throws IOException {
-        Soundness.requireAll(path);
+    void directoriesAreHealthy() throws IOException {
+        DirectoryHealth.requireAll(path);
     }
 
     @Seeded(runs = 2, longRuns = 20)
@@ -73,7 +73,7 @@ class ReplicaCrashIT {
                     }
                     replica.awaitEnd();
                 }
-                Soundness.require(data);
+                DirectoryHealth.require(data);
             }
             try (ServerChild replica = follow(data, primary, null, 0);
                     RespClient reads = replica.connect()) {

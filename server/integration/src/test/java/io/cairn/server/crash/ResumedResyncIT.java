@@ -185,7 +185,7 @@ class ResumedResyncIT {
         public void close() throws IOException {
             try (proxy) {
                 stop();
-                Soundness.require(directory);
+                DirectoryHealth.require(directory);
                 assertFalse(Files.exists(directory.resolve("LOADING")));
                 Directories.delete(directory);
             } catch (Exception e) {

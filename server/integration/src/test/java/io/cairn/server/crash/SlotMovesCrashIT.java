@@ -118,9 +118,9 @@ class SlotMovesCrashIT {
     }
 
     @AfterEach
-    void directoriesAreSound() throws IOException {
+    void directoriesAreHealthy() throws IOException {
         testbed.stop();
-        Soundness.requireAll(testbed.directory());
+        DirectoryHealth.requireAll(testbed.directory());
     }
 
     @Test

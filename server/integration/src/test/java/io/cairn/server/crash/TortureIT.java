@@ -274,7 +274,7 @@ class TortureIT {
             assertEquals(List.of(), contents.faults());
             writers.forEach(writer -> writer.settle(contents.values()));
         }
-        Soundness.requireAll(path);
+        DirectoryHealth.requireAll(path);
         Directories.delete(copy);
     }
 

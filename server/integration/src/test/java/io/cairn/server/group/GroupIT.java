@@ -154,7 +154,7 @@ class GroupIT {
     }
 
     @Test
-    void refusesAFounderThatLacksWritesOfAReplicaButNotOneThatLacksHeartbeats() throws Exception {
+    void refusesASeedNodeThatLacksWritesOfAReplicaButNotOneThatLacksHeartbeats() throws Exception {
         Node source = testbed.add(Program.IN_PROCESS, "--repl-ping-replica-period", "1")
                 .start();
         source.text("SET", "old", 1);

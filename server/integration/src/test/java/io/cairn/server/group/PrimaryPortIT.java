@@ -79,7 +79,7 @@ class PrimaryPortIT {
         primary.awaitReply("blocked_clients:0", "INFO", "clients");
         relay.awaitReply("group_relayed_clients:0", "INFO", "cluster");
 
-        // The greeting of a relay on this host, whose client is on another one.
+        // The preamble of a relay on this host, whose client is on another one.
         RawClient remote = connect(primary.port());
         remote.send("\0RELAY1R");
         assertContains("-DENIED", remote.readAll());

@@ -63,8 +63,8 @@ class JsonModelIT {
                 Await.awaitInSync(client, copy);
                 assertHolds(copy, "k");
                 LiveDirectory.copy(data, path.resolve("phase-" + (phase + 1)));
-                assertSound(replica, copy, replica.directory());
-                assertSound(primary, client, data);
+                assertHealthy(replica, copy, replica.directory());
+                assertHealthy(primary, client, data);
             }
         }
     }
@@ -201,10 +201,10 @@ class JsonModelIT {
     }
 
     /** The check also warns of rows that no value uses. */
-    private static void assertSound(RunningServer server, RespClient client, Path data) throws IOException {
+    private static void assertHealthy(RunningServer server, RespClient client, Path data) throws IOException {
         client.succeed("SAVE");
         server.end();
         String report = CommandRun.of("check", data).exited(0).out();
-        assertTrue(report.contains("is sound: errors=0 warnings=0 keys=2 "), report);
+        assertTrue(report.contains("is healthy: errors=0 warnings=0 keys=2 "), report);
     }
 }

@@ -94,22 +94,22 @@ class RelayIT {
         }));
     }
 
-    private Socket greeted(String greeting) throws IOException {
+    private Socket acceptWith(String preamble) throws IOException {
         Socket upstream = testbed.closeLater(primaryPort.accept());
         upstream.setSoTimeout(Await.PATIENCE_MILLIS);
         assertEquals(
-                greeting,
-                new String(upstream.getInputStream().readNBytes(greeting.length()), StandardCharsets.US_ASCII));
+                preamble,
+                new String(upstream.getInputStream().readNBytes(preamble.length()), StandardCharsets.US_ASCII));
         return upstream;
     }
 
     /** Accepts the next relayed connection and sends it output. The result is false if the relay closes it first. */
     private CompletableFuture<Boolean> flood() throws IOException {
-        Socket upstream = greeted("\0RELAY1L");
+        Socket upstream = acceptWith("\0RELAY1L");
         return CompletableFuture.supplyAsync(
                 () -> {
                     try (upstream) {
-                        upstream.getOutputStream().write(RelayGreeting.ACCEPTED);
+                        upstream.getOutputStream().write(RelayPreamble.ACCEPTED);
                         byte[] block = new byte[BLOCK_BYTES];
                         do {
                             upstream.getOutputStream().write(block);
@@ -133,11 +133,11 @@ class RelayIT {
     @Test
     void appliesProtectedModeAndReportsARemoteClientToThePrimary() throws Exception {
         connect(REMOTE);
-        greeted("\0RELAY1R");
+        acceptWith("\0RELAY1R");
         isProtected = true;
         assertEquals("-DENIED\r\n", connect(REMOTE).readAll());
         connect(LOCAL);
-        greeted("\0RELAY1L");
+        acceptWith("\0RELAY1L");
         assertEquals(4, sessions.count());
     }
 
@@ -161,7 +161,7 @@ class RelayIT {
     }
 
     @Test
-    void aStalledClientGivesWayWhenTheRelayIsFull() throws Exception {
+    void aStalledClientIsEvictedWhenTheRelayIsFull() throws Exception {
         connect(LOCAL);
         CompletableFuture<Boolean> sent = flood();
         awaitStall();
@@ -186,7 +186,7 @@ class RelayIT {
     @Test
     void aPromotedRelayDropsTheRequestOfAClientThatHasLeft() throws Exception {
         RawClient client = connect(LOCAL);
-        greeted("\0RELAY1L"); // The primary hangs, and never answers.
+        acceptWith("\0RELAY1L"); // The primary hangs, and never answers.
         client.send(RawClient.request("BRPOP", "jobs", "0"));
         client.sendsNoMore();
         Await.await("the relay sees the end of the input", () -> accepted.isInputShutdown());

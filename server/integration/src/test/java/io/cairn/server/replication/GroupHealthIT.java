@@ -89,7 +89,7 @@ class GroupHealthIT {
     @Test
     void aReplicaWithAFullDiskIsNotReadyAndPutsTheGroupAtRisk() throws Exception {
         Node primary = node(1).start();
-        Node sound = node(1).startAsReplicaOf(primary);
+        Node healthy = node(1).startAsReplicaOf(primary);
         Node full = node(1).startAsReplicaOf(primary);
         primary.awaitCounting(2);
         awaitSurvival(primary);
@@ -98,7 +98,7 @@ class GroupHealthIT {
         primary.awaitInfo("reason=cannot_write", "quorum_changing:0", "failover_obstacle:");
         awaitHealth(primary, "ready:1", "code=failover_impossible");
         awaitHealth(full, "ready:0", "(cannot_write)");
-        awaitHealth(sound, "ready:1");
+        awaitHealth(healthy, "ready:1");
 
         assertEquals("OK", full.call("CONFIG", "SET", "min-free-disk-bytes", 0));
         awaitHealth(full, "ready:1");

@@ -271,7 +271,7 @@ class QuorumIT {
     }
 
     @Test
-    void replicaThatMissedTheSwitchFetchesInsteadOfFoundingAGroup() throws Exception {
+    void replicaThatMissedTheSwitchFetchesInsteadOfBootstrappingAGroup() throws Exception {
         Node primary = node(0).start();
         Node current = node(1).startAsReplicaOf(primary);
         Node away = node(1).startAsReplicaOf(primary);
@@ -438,7 +438,7 @@ class QuorumIT {
     }
 
     @Test
-    void groupWithoutWritesGivesWayToTheFormerReplicas() throws Exception {
+    void primaryOfAGroupWithoutWritesStepsDownForTheFormerReplicas() throws Exception {
         Node primary = node(1);
         List<Node> former = List.of(node(1), node(1));
         Node added = foundAnotherGroup(primary, former);

@@ -94,7 +94,7 @@ class DataTypeContractIT {
         }
     }
 
-    /** Requires that a directory has these values, that they can be modified, and that it is sound afterwards. */
+    /** Requires that a directory has these values, that they can be modified, and that it is healthy afterwards. */
     private static void assertOpens(Map<String, String> expected, Path data, String engine) throws IOException {
         try (RunningServer server = RunningServer.start("--dir", data.toString(), "--engine", engine);
                 RespClient client = new RespClient(server.port())) {
@@ -102,17 +102,17 @@ class DataTypeContractIT {
             for (Key key : KEYS) {
                 Sample.of(key.type).add(client, key.name(), key.elements + 1, key.elements + 2);
             }
-            assertSound(server, client, data);
+            assertHealthy(server, client, data);
         }
     }
 
     /** Stops the server and runs {@code cairn check}, which also warns of rows that no value uses. */
-    private static void assertSound(RunningServer server, RespClient client, Path data) throws IOException {
+    private static void assertHealthy(RunningServer server, RespClient client, Path data) throws IOException {
         Object keys = client.succeed("DBSIZE");
         client.succeed("SAVE");
         server.end();
         String report = CommandRun.of("check", data).exited(0).out();
-        assertTrue(report.contains("is sound: errors=0 warnings=0 keys=" + keys + " "), report);
+        assertTrue(report.contains("is healthy: errors=0 warnings=0 keys=" + keys + " "), report);
     }
 
     @ParameterizedTest
@@ -138,7 +138,7 @@ class DataTypeContractIT {
                 List<Object> page = client.list("SCAN", 0, "COUNT", 1000, "TYPE", type.typeName());
                 assertEquals(6, ((List<?>) page.get(1)).size(), type.typeName());
             }
-            assertSound(server, client, server.directory());
+            assertHealthy(server, client, server.directory());
         }
     }
 
@@ -163,7 +163,7 @@ class DataTypeContractIT {
             Await.await(
                     "the commit of the deletions",
                     () -> client.succeed("DBSIZE").equals(1L));
-            assertSound(server, client, server.directory());
+            assertHealthy(server, client, server.directory());
         }
     }
 
@@ -205,7 +205,7 @@ class DataTypeContractIT {
             assertHolds(read(source), copy, "");
             Await.awaitInfo(source, "sync_full:1\r\n");
             CommandRun.of("check-replicas", "-p", primary.port()).exited(0);
-            assertSound(replica, copy, replica.directory());
+            assertHealthy(replica, copy, replica.directory());
         }
     }
 
@@ -265,7 +265,7 @@ class DataTypeContractIT {
             Map<String, String> expected = read(source);
             migrate(source, to, copy);
             assertMigrated(expected, copy);
-            assertSound(to, copy, to.directory());
+            assertHealthy(to, copy, to.directory());
         }
     }
 
@@ -284,7 +284,7 @@ class DataTypeContractIT {
             String calls = Await.field(copy.text("INFO", "commandstats"), "cmdstat_rename-asking");
             assertTrue(calls.startsWith("calls=" + ValueType.ofKeys().size() + ","), calls);
             assertMigrated(expected, copy);
-            assertSound(nodes.node(1).server(), copy, nodes.node(1).directory());
+            assertHealthy(nodes.node(1).server(), copy, nodes.node(1).directory());
         }
     }
 
@@ -297,7 +297,7 @@ class DataTypeContractIT {
             Map<String, String> expected = read(source);
             nodes.migrate(nodes.node(0), nodes.node(1), SLOT, SLOT);
             assertHolds(expected, copy, "");
-            assertSound(nodes.node(1).server(), copy, nodes.node(1).directory());
+            assertHealthy(nodes.node(1).server(), copy, nodes.node(1).directory());
         }
     }
 }

@@ -62,13 +62,13 @@ public final class DumpFile implements SnapshotSource {
     /**
      * Writes the whole keyspace and returns the number of keys. A failure leaves the old file unchanged.
      *
-     * @param isWanted checked once the save can be aborted, to catch a {@link #abort} that came before that
+     * @param mayProceed checked once the save can be aborted, to catch a {@link #abort} that came before that
      */
-    long save(Engine engine, BooleanSupplier isWanted) throws IOException {
+    long save(Engine engine, BooleanSupplier mayProceed) throws IOException {
         requireNoOther(path());
         try (Checkpoint checkpoint = engine.checkpoint()) {
             saved = checkpoint;
-            if (!isWanted.getAsBoolean()) {
+            if (!mayProceed.getAsBoolean()) {
                 abort();
             }
             write(checkpoint, path());

@@ -86,7 +86,7 @@ final class FailoverInfo {
                 fields.add("cluster_joining", 1);
             }
             if (membership == null || !membership.epoch().node().equals(own.node())) {
-                return; // It has yet to found a group or to win its epoch, as quorum_state shows.
+                return; // It has yet to bootstrap a group or to win its epoch, as quorum_state shows.
             }
             survival = Survival.of(membership, counting, place == null ? outsideCluster(replicas) : setup.get());
         }

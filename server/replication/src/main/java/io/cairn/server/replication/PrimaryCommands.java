@@ -6,7 +6,7 @@ import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.primary.ReplicaHello;
 import io.cairn.replication.quorum.Address;
-import io.cairn.replication.quorum.Greeting;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
@@ -87,7 +87,7 @@ final class PrimaryCommands {
         Channel channel = Session.of(call).wire().channel();
         ReplicaHello known = hello(channel);
         ReplicaHello hello = known;
-        Greeting greeting = null;
+        QuorumHello quorumHello = null;
         String dialects = "";
         for (int i = 1; i < call.count(); i += 2) {
             if (call.is(i, "listening-port")) {
@@ -104,8 +104,8 @@ final class PrimaryCommands {
                 }
                 hello = hello.withIp(ip.isEmpty() ? null : ip);
             } else if (call.is(i, "capa") && call.text(i + 1).startsWith(Capabilities.QUORUM)) {
-                greeting = greeting(call.text(i + 1).substring(Capabilities.QUORUM.length()));
-                hello = hello.withGreeting(greeting);
+                quorumHello = quorumHello(call.text(i + 1).substring(Capabilities.QUORUM.length()));
+                hello = hello.withQuorumHello(quorumHello);
             } else if (call.is(i, "capa") && call.text(i + 1).startsWith(Capabilities.JSON_DIALECTS)) {
                 String told = Capabilities.JSON_DIALECTS
                         + engine.keyspace().dialects().history();
@@ -127,9 +127,9 @@ final class PrimaryCommands {
             }
         }
         channel.attr(HELLO).set(hello);
-        if (greeting != null) {
+        if (quorumHello != null) {
             String host = hello.ip() == null ? SocketPeer.remoteHost(channel) : hello.ip();
-            Greeting reply = replication.greet(greeting, new Address(host, hello.listeningPort()));
+            QuorumHello reply = replication.answerHello(quorumHello, new Address(host, hello.listeningPort()));
             return Reply.simple(Capabilities.QUORUM_REPLY + reply.encode());
         }
         if (hello.heartbeats() && !known.heartbeats()) {
@@ -139,9 +139,9 @@ final class PrimaryCommands {
         return asksForIds ? Reply.simple("OK " + replication.feeds().ids() + dialects) : Reply.OK;
     }
 
-    private static Greeting greeting(String text) {
+    private static QuorumHello quorumHello(String text) {
         try {
-            return Greeting.parse(text);
+            return QuorumHello.parse(text);
         } catch (IllegalArgumentException e) {
             throw new CommandException("ERR Invalid quorum capability: " + e.getMessage());
         }

@@ -137,7 +137,7 @@ final class ClusterScan {
                     return reply(cursor(caller.rememberCursor(0, last, number), KeySlot.of(last)), found.list());
                 }
                 last = keys.key();
-                if (isWanted(batch, last, keys.value())) {
+                if (matches(batch, last, keys.value())) {
                     found.add(Reply.bulk(last));
                 }
                 keys.next();
@@ -147,7 +147,7 @@ final class ClusterScan {
         return isEnd ? Reply.array(List.of(END, Reply.array(found.list()))) : reply(cursor(0, end), found.list());
     }
 
-    private boolean isWanted(CommandBatch batch, byte[] key, byte[] row) {
+    private boolean matches(CommandBatch batch, byte[] key, byte[] row) {
         long dueMillis = MetaRow.expireAtMillis(row);
         return glob.matches(key)
                 && (dueMillis == MetaRow.NO_EXPIRY || dueMillis > batch.nowMillis())

@@ -77,9 +77,9 @@ public final class Succession {
     private static boolean isCorrupt(ClusterNode node, List<ReplicaFeed> feeds) {
         return feeds.stream()
                 .filter(ReplicaFeed::isCorrupt)
-                .map(feed -> feed.hello().greeting())
-                .anyMatch(
-                        greeting -> greeting != null && greeting.report().node().equals(node.id()));
+                .map(feed -> feed.hello().quorumHello())
+                .anyMatch(quorumHello ->
+                        quorumHello != null && quorumHello.report().node().equals(node.id()));
     }
 
     /** Returns the node's replication offset, or -1 if it is unreachable. */

@@ -277,13 +277,13 @@ public final class ClusterMachine {
 
     private boolean isSilent() {
         boolean loadsTooLong =
-                ports.isLoading() && ports.stuckMillis() > ports.settings().timeoutMillis();
+                ports.isLoading() && ports.stalledMillis() > ports.settings().timeoutMillis();
         if (isSilent != (loadsTooLong || stepDown.isSilent())) {
             isSilent = !isSilent;
             if (loadsTooLong) {
                 LOG.warn(
                         "still loading data after {} ms: this node stops responding on the cluster bus",
-                        ports.stuckMillis());
+                        ports.stalledMillis());
             } else if (isSilent) {
                 LOG.warn("no replica has taken over: this node stops responding on the cluster bus");
             } else {

@@ -132,7 +132,9 @@ final class Electorate {
                 .map(KnownNode::id)
                 .collect(Collectors.toSet());
         Membership newest = newestMembership();
-        return newest != null && newest.canDoWith(seeking) && (!doMembersVote() || hasMajority(this::seeksSuccessor));
+        return newest != null
+                && newest.hasQuorumAmong(seeking)
+                && (!doMembersVote() || hasMajority(this::seeksSuccessor));
     }
 
     /**

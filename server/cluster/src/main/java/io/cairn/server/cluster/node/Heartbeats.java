@@ -62,7 +62,7 @@ final class Heartbeats {
                     nodes.remove(expected);
                     return;
                 }
-                greeted(expected, header);
+                handshakeAnswered(expected, header);
                 sender = expected;
             } else if (!expected.id().equals(header.sender())) {
                 LOG.warn(
@@ -118,7 +118,7 @@ final class Heartbeats {
         messenger.heartbeat(link, BusMessage.Type.PONG);
     }
 
-    private void greeted(KnownNode node, Header header) {
+    private void handshakeAnswered(KnownNode node, Header header) {
         nodes.rename(node, header.sender());
         node.readmittedMillis = nodes.unban(header.sender()) ? ports.nowMillis() : 0;
         node.set(NodeFlag.HANDSHAKE, false);

@@ -76,11 +76,11 @@ public interface NodePorts {
      * Returns how long the node has been loading, or how long it has been unable to commit and answer for a reason of its
      * own. Deliberate waits, and disk calls that are slow but return, do not count.
      */
-    long stuckMillis();
+    long stalledMillis();
 
     /**
      * Returns whether this node may be keeping its replicas waiting, either on purpose or in a way that {@link
-     * #stuckMillis} already measures.
+     * #stalledMillis} already measures.
      */
     boolean isWaiting();
 

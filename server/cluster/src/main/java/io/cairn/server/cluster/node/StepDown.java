@@ -11,16 +11,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a primary step down when it has been {@linkplain NodePorts#stuckMillis unable to commit and answer} for the node
+ * Makes a primary step down when it has been {@linkplain NodePorts#stalledMillis unable to commit and answer} for the node
  * timeout, provided that its replicas could accept writes without it. Otherwise it stays, and serves what it can. {@link
  * PrimaryWatch} covers the faults that a primary cannot notice.
  *
  * <pre>
  *   from          event                                                  to
  *   SERVING       the fault has lasted, and the replicas are better off  HANDING_OVER
- *   HANDING_OVER  the handover takes too long                            SILENT, or RESTING if nobody could elect
- *   SILENT        no successor has been elected for long                 RESTING
- *   RESTING       as much time has passed again                          SERVING
+ *   HANDING_OVER  the handover takes too long                            SILENT, or BACKING_OFF if nobody could elect
+ *   SILENT        no successor has been elected for long                 BACKING_OFF
+ *   BACKING_OFF   as much time has passed again                          SERVING
  *   any           it is replaced, recovers, or has no better replicas    SERVING
  * </pre>
  *
@@ -34,7 +34,7 @@ final class StepDown {
         SERVING,
         HANDING_OVER,
         SILENT,
-        RESTING
+        BACKING_OFF
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(StepDown.class);
@@ -82,7 +82,7 @@ final class StepDown {
         tickedMillis = now;
         // Work that was pending across a pause of the process first gets the time to complete.
         boolean hasResumed = state == State.SERVING && now - resumedMillis < timeout / 4;
-        boolean hasFault = !ports.isLoading() && ports.stuckMillis() > timeout && !hasResumed;
+        boolean hasFault = !ports.isLoading() && ports.stalledMillis() > timeout && !hasResumed;
         List<KnownNode> successors = hasFault && nodes.myself().isVotingPrimary() ? successors() : List.of();
         long elapsed = now - enteredMillis;
         if (successors.isEmpty()) {
@@ -90,14 +90,14 @@ final class StepDown {
         } else if (state == State.SERVING) {
             LOG.error(
                     "unable to commit and answer for {} ms: this primary steps down replicas={}",
-                    ports.stuckMillis(),
+                    ports.stalledMillis(),
                     successors);
             enter(State.HANDING_OVER);
             handOver(successors);
         } else if (state == State.HANDING_OVER && elapsed > handoverMillis(timeout)) {
             giveUpHandover();
         } else if (state != State.HANDING_OVER && elapsed > ATTEMPT_TIMEOUTS * timeout) {
-            enter(state == State.SILENT ? State.RESTING : State.SERVING);
+            enter(state == State.SILENT ? State.BACKING_OFF : State.SERVING);
         }
     }
 
@@ -126,7 +126,7 @@ final class StepDown {
             manualFailover.end();
             enter(State.SILENT);
         } else {
-            enter(State.RESTING);
+            enter(State.BACKING_OFF);
         }
     }
 
@@ -134,20 +134,20 @@ final class StepDown {
     private List<KnownNode> successors() {
         long oldestMillis =
                 ports.nowMillis() - HEARD_TIMEOUTS * ports.settings().timeoutMillis();
-        List<KnownNode> sound = nodes.replicasOf(nodes.myself()).stream()
+        List<KnownNode> healthy = nodes.replicasOf(nodes.myself()).stream()
                 .filter(replica -> !replica.isFailing() && replica.canLead && !replica.is(NodeFlag.NO_FAILOVER))
                 .filter(replica -> Math.max(replica.heardMillis, replica.stateMillis) > oldestMillis)
                 .toList();
         Report own = ports.report();
         Membership membership = own.membership();
         if (!own.isSynchronous() || membership == null) {
-            return sound;
+            return healthy;
         }
-        List<KnownNode> intact = sound.stream()
+        List<KnownNode> intact = healthy.stream()
                 .filter(replica -> membership.contains(replica.id()) && isIntact(replica))
                 .toList();
         Set<String> ids = intact.stream().map(KnownNode::id).collect(Collectors.toSet());
-        return membership.canDoWith(ids) ? intact : List.of();
+        return membership.hasQuorumAmong(ids) ? intact : List.of();
     }
 
     private boolean isIntact(KnownNode replica) {

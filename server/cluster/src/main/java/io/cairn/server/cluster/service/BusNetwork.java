@@ -302,7 +302,7 @@ final class BusNetwork implements Executor, AutoCloseable {
          * Returns whether the connection is stalled while holding heap that others need, or is unidentified and idle.
          */
         boolean isBlockingOthers(long nowMillis) {
-            return share.isStuck(nowMillis, false, reader.isWithinMessage())
+            return share.isStalled(nowMillis, false, reader.isWithinMessage())
                     || (isUnauthenticated && nowMillis - heardMillis > SILENCE_MILLIS);
         }
 

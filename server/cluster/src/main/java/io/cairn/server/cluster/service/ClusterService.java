@@ -447,7 +447,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     @Override
-    public long stuckMillis() {
+    public long stalledMillis() {
         return isLoading()
                 ? nowMillis() - startedMillis
                 : Math.max(engine.storageWatch().stepDownMillis(), loops.blockedMillis());

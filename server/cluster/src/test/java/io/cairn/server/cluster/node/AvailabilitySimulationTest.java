@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Checks that shards of three nodes accept writes whenever two of them are sound. All bounds are in simulated time. Node
+ * Checks that shards of three nodes accept writes whenever two of them are healthy. All bounds are in simulated time. Node
  * {@code i} starts in shard {@code i % shards}, and the first node of each shard is its primary.
  */
 class AvailabilitySimulationTest {
@@ -120,11 +120,11 @@ class AvailabilitySimulationTest {
     }
 
     @Seeded(runs = 15, longRuns = 2_000)
-    void writesResumeOnceAllNodesButOneAreSound(long seed) {
+    void writesResumeOnceAllNodesButOneAreHealthy(long seed) {
         create(seed);
         for (int round = 0; round < ROUNDS; round++) {
             randomEvents(1 + random.nextInt(8));
-            // A node that has lost its tail is not sound before it has caught up with a primary.
+            // A node that has lost its tail is not healthy before it has caught up with a primary.
             SimulatedNode sick = world.nodes.stream()
                     .filter(node -> node.report().mayHaveLostTail())
                     .findFirst()
@@ -158,7 +158,7 @@ class AvailabilitySimulationTest {
         for (int round = 0; round < ROUNDS; round++) {
             randomEvents(1 + random.nextInt(4));
             SimulatedNode replica = world.any();
-            boolean isForgotten = random.nextInt(3) == 0 && forgetIfAllAreSound(replica);
+            boolean isForgotten = random.nextInt(3) == 0 && forgetIfAllAreHealthy(replica);
             cluster.run(3 * TIMEOUT_MILLIS); // A fault shows in the health only when it has been detected.
             for (int step = 0; !isHealthy(); step++) {
                 assertTrue(step < 1_000, () -> "the cluster becomes healthy" + cluster.describe());
@@ -178,7 +178,7 @@ class AvailabilitySimulationTest {
         }
     }
 
-    private boolean forgetIfAllAreSound(SimulatedNode replica) {
+    private boolean forgetIfAllAreHealthy(SimulatedNode replica) {
         cluster.recover();
         if (cluster.primaryOf(replica) == replica) {
             return false;

@@ -656,7 +656,7 @@ class ClusterSimulationTest {
             for (SimulatedNode other : world.nodes) {
                 boolean isReached = other.isUp()
                         && !other.isStopped()
-                        && (!other.isLoading() || other.stuckMillis() <= SimulatedNode.TIMEOUT_MILLIS)
+                        && (!other.isLoading() || other.stalledMillis() <= SimulatedNode.TIMEOUT_MILLIS)
                         && world.reach(node, other);
                 if (!isRunning || isReached) {
                     reachedMillis[node.number][other.number] = now;

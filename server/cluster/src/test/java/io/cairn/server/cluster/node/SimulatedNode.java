@@ -349,7 +349,7 @@ final class SimulatedNode implements NodePorts {
     }
 
     void sends(BusMessage message) {
-        assertTrue(!isStopped() && (!isLoading || stuckMillis() <= TIMEOUT_MILLIS), "it should be silent");
+        assertTrue(!isStopped() && (!isLoading || stalledMillis() <= TIMEOUT_MILLIS), "it should be silent");
         if (message.type() == BusMessage.Type.AUTH_ACK) {
             assertTrue(message.header().currentEpoch() <= onDisk("lastVoteEpoch"), "the vote is on disk");
         }
@@ -547,7 +547,7 @@ final class SimulatedNode implements NodePorts {
     }
 
     @Override
-    public long stuckMillis() {
+    public long stalledMillis() {
         if (isLoading) {
             return world.nowMillis() - startedMillis;
         }
@@ -571,7 +571,7 @@ final class SimulatedNode implements NodePorts {
 
     @Override
     public boolean canLead() {
-        return !isLoading && (disk == Disk.GOOD || (disk == Disk.HUNG && stuckMillis() <= 1_000));
+        return !isLoading && (disk == Disk.GOOD || (disk == Disk.HUNG && stalledMillis() <= 1_000));
     }
 
     @Override

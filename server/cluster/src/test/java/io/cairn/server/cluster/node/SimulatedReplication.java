@@ -4,10 +4,10 @@ import io.cairn.replication.quorum.Address;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Follower;
-import io.cairn.replication.quorum.Greeting;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.LocalNode;
 import io.cairn.replication.quorum.Membership;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Survival;
 import io.cairn.replication.quorum.Voter;
@@ -200,8 +200,8 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
     }
 
     private void connect(SimulatedNode source) {
-        Greeting greeting = voter.greeting(source.ip());
-        Greeting reply = source.replication.leader.greet(greeting, new Address(node.ip(), node.number));
+        QuorumHello hello = voter.hello(source.ip());
+        QuorumHello reply = source.replication.leader.answerHello(hello, new Address(node.ip(), node.number));
         if (reply == null) {
             return;
         }
@@ -217,7 +217,7 @@ final class SimulatedReplication implements LocalNode, Leader.Host {
         if (voter.meet(source.ip(), reply, relation) == Voter.Decision.FOLLOW) {
             log.subList(common, log.size()).clear();
             synced = Math.min(synced, common);
-            Follower follower = source.replication.leader.attach(voter.greeting(source.ip()));
+            Follower follower = source.replication.leader.attach(voter.hello(source.ip()));
             link = new Feed(source, follower, reply.report().adopted());
             link.heardMillis = world.nowMillis();
             source.replication.feeds.add(link);

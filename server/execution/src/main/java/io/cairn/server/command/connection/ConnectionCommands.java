@@ -158,7 +158,7 @@ public final class ConnectionCommands {
             session.name(call.text(name));
         }
         session.protocol(protocol);
-        return greeting(session, call.batch().hasSlots());
+        return helloReply(session, call.batch().hasSlots());
     }
 
     private static int version(Call call) {
@@ -172,7 +172,7 @@ public final class ConnectionCommands {
         return (int) version;
     }
 
-    private Reply greeting(Session session, boolean inCluster) {
+    private Reply helloReply(Session session, boolean inCluster) {
         List<Reply> pairs = new ArrayList<>();
         addField(pairs, "server", Reply.bulk("redis"));
         addField(pairs, "version", Reply.bulk(Compatibility.VERSION));

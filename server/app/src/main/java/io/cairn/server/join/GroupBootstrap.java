@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Founds a standalone group around the one node that has data, or around the first node. The others must be empty, or
+ * Bootstraps a standalone group around the one node that has data, or around the first node. The others must be empty, or
  * replicas, whose data is a copy. {@link ClusterJoin} then adds them.
  */
-final class GroupFounding {
+final class GroupBootstrap {
     private final Layout layout;
     private final ClusterJoin join;
 
-    GroupFounding(Layout layout, ClusterJoin join) {
+    GroupBootstrap(Layout layout, ClusterJoin join) {
         this.layout = layout;
         this.join = join;
     }
@@ -22,9 +22,9 @@ final class GroupFounding {
     /**
      * Returns if a node knows the group's primary. Otherwise it takes the next step, and asks for another round.
      *
-     * @param mayChange false to only report why no group can be founded
+     * @param mayChange false to only report why no group can be bootstrapped
      */
-    void foundIfNew(boolean mayChange) throws IOException {
+    void bootstrapIfNew(boolean mayChange) throws IOException {
         if (layout.shards().size() > 1) {
             throw new ToolException("a standalone group has no shards", "put all its nodes on one line");
         }
@@ -32,23 +32,23 @@ final class GroupFounding {
             return;
         }
         List<NodeView> all = join.survey().all();
-        NodeView founder = founder(all);
+        NodeView seed = seed(all);
         if (mayChange) {
             // The nodes meet first, because a primary in a group counts only the replicas that it knows.
             List<NodeView> strangers = all.stream()
-                    .filter(node -> !founder.knows(node) || !node.knows(founder))
+                    .filter(node -> !seed.knows(node) || !node.knows(seed))
                     .toList();
             for (NodeView stranger : strangers) {
-                join.meet(stranger, founder);
+                join.meet(stranger, seed);
             }
             if (strangers.isEmpty()) {
-                join.change(founder, "CREATE");
+                join.change(seed, "CREATE");
             }
         }
         throw new Rounds.Pending("the nodes to meet; they must reach each other's cluster bus port");
     }
 
-    private NodeView founder(List<NodeView> all) throws IOException {
+    private NodeView seed(List<NodeView> all) throws IOException {
         List<NodeView> owners = all.stream().filter(NodeView::hasKeys).toList();
         if (owners.size() > 1) {
             throw new ToolException(
@@ -59,18 +59,18 @@ final class GroupFounding {
             requireCopies(all, owners.get(0));
             return owners.get(0);
         }
-        NodeView founder = all.stream()
+        NodeView seed = all.stream()
                 .filter(node -> !node.isStandby())
                 .min(Comparator.comparing((NodeView node) -> node.info().number("master_repl_offset") == 0))
                 .orElse(null);
         for (NodeView node : all) {
-            if (founder == null || hasCopy(node)) {
+            if (seed == null || hasCopy(node)) {
                 throw new ToolException(
                         node.address() + " is a replica, and no listed primary has its data",
                         "run REPLICAOF NO ONE on the node that is to take over");
             }
         }
-        return Objects.requireNonNull(founder);
+        return Objects.requireNonNull(seed);
     }
 
     private static boolean hasCopy(NodeView node) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the choice of the primaries of restored shards, and how the slots without keys are divided among them. */
-class FoundingTest {
+class ClusterBootstrapTest {
     private static final Layout LAYOUT = Layout.of(
             IntStream.rangeClosed(1, 3)
                     .mapToObj(port -> new Address("127.0.0.1", port))
@@ -59,7 +59,7 @@ class FoundingTest {
 
     /** Gives the shards in a bit mask their slots. */
     private static void apply(List<BitSet> owned, List<Boolean> hasKeys, int shards) {
-        List<BitSet> added = Founding.distribute(LAYOUT, owned, hasKeys);
+        List<BitSet> added = ClusterBootstrap.distribute(LAYOUT, owned, hasKeys);
         for (int shard = 0; shard < owned.size(); shard++) {
             assertFalse(owned.get(shard).intersects(added.get(shard)));
             if ((shards >> shard & 1) == 1) {
@@ -71,13 +71,13 @@ class FoundingTest {
     @Test
     void keepsABackupWithoutKeysAndReportsAMissingOne() throws ToolException {
         List<NodeView> nodes = List.of(withoutKeys(1, 0), withoutKeys(2, 500), withoutKeys(3, 0), withoutKeys(4, 0));
-        Founding founding =
-                new Founding(Layout.of(nodes.stream().map(NodeView::address).toList(), 2), nodes);
-        ToolException refusal = assertThrows(ToolException.class, () -> founding.plan(List.of()));
+        ClusterBootstrap bootstrap =
+                new ClusterBootstrap(Layout.of(nodes.stream().map(NodeView::address).toList(), 2), nodes);
+        ToolException refusal = assertThrows(ToolException.class, () -> bootstrap.plan(List.of()));
         assertTrue(String.valueOf(refusal.getMessage()).contains("no backup was restored"), refusal::toString);
         assertEquals(
                 List.of(nodes.get(1), nodes.get(2)),
-                List.copyOf(founding.plan(List.of(nodes.get(2).address())).keySet()));
+                List.copyOf(bootstrap.plan(List.of(nodes.get(2).address())).keySet()));
     }
 
     private static NodeView withoutKeys(int port, long walStart) {

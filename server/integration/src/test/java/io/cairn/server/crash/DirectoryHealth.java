@@ -15,8 +15,8 @@ import java.util.stream.Stream;
  *
  * <p><i>Immutable.</i>
  */
-final class Soundness {
-    private Soundness() {}
+final class DirectoryHealth {
+    private DirectoryHealth() {}
 
     /** Checks a stopped data directory. A server that was killed before it wrote CURRENT has left none. */
     static void require(Path directory) throws IOException {

@@ -16,7 +16,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * The primary's side of the greeting with which a relay opens a connection to its ordinary port. The greeting precedes
+ * The primary's side of the preamble with which a relay opens a connection to its ordinary port. The preamble precedes
  * all bytes of the client, including a TLS handshake.
  *
  * <pre>
@@ -24,13 +24,13 @@ import java.util.function.Predicate;
  *   primary:  NUL, or it closes the connection because it is not the primary
  * </pre>
  *
- * <p>A greeting only takes rights away, so its sender need not be trusted. Other connections pass unchanged.
+ * <p>A preamble only takes rights away, so its sender need not be trusted. Other connections pass unchanged.
  *
  * <p><i>Confined to the channel's event loop thread.</i>
  */
-final class RelayGreeting extends ByteToMessageDecoder {
+final class RelayPreamble extends ByteToMessageDecoder {
     /** The attribute of a connection that is meant for the primary, with the test whether this node still is that. */
-    static final AttributeKey<BooleanSupplier> NEEDS_PRIMARY = AttributeKey.valueOf(RelayGreeting.class, "primary");
+    static final AttributeKey<BooleanSupplier> NEEDS_PRIMARY = AttributeKey.valueOf(RelayPreamble.class, "primary");
 
     static final byte ACCEPTED = 0;
 
@@ -41,7 +41,7 @@ final class RelayGreeting extends ByteToMessageDecoder {
     private final boolean isSecure;
     private final Predicate<Channel> hasLoggedIn;
 
-    RelayGreeting(PrimaryRoute route, Clients clients, boolean isSecure, Predicate<Channel> hasLoggedIn) {
+    RelayPreamble(PrimaryRoute route, Clients clients, boolean isSecure, Predicate<Channel> hasLoggedIn) {
         this.route = route;
         this.clients = clients;
         this.isSecure = isSecure;

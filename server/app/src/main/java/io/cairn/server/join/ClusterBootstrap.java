@@ -20,12 +20,12 @@ import java.util.stream.IntStream;
  *
  * <p>The plan stays the same when a part of it has been applied, so that runs can be interrupted or concurrent.
  */
-final class Founding {
+final class ClusterBootstrap {
     private final Layout layout;
     private final List<NodeView> nodes;
 
     /** @param nodes all nodes of the layout */
-    Founding(Layout layout, List<NodeView> nodes) {
+    ClusterBootstrap(Layout layout, List<NodeView> nodes) {
         this.layout = layout;
         this.nodes = nodes;
     }

@@ -7,7 +7,7 @@ package io.cairn.replication.quorum;
  *
  * @param run identifies the sender's process, and so tells two copies of a node apart; empty from earlier releases
  */
-public record Greeting(Role role, Report report, String run) {
+public record QuorumHello(Role role, Report report, String run) {
     /** What the sender is to the receiver. */
     public enum Role {
         /** A replica that has seen that the receiver is not in its group, but shares its history or has the address of its primary. */
@@ -35,9 +35,9 @@ public record Greeting(Role role, Report report, String run) {
     }
 
     /** Parses the result of {@link #encode}, or throws an {@link IllegalArgumentException}. */
-    public static Greeting parse(String text) {
+    public static QuorumHello parse(String text) {
         String[] words = Words.split(text, " ", 1 + Report.WORDS);
-        return new Greeting(
+        return new QuorumHello(
                 Words.constant(Role.class, words[0]),
                 Report.parse(text.substring(words[0].length() + 1)),
                 words.length > 1 + Report.WORDS ? Words.id(words[1 + Report.WORDS]) : "");
