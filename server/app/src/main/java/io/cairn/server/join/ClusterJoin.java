@@ -2,7 +2,7 @@ package io.cairn.server.join;
 
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.join.Rounds.Pending;
-import io.cairn.server.tool.ClusterNode;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.Login;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ToolException;
@@ -80,7 +80,7 @@ final class ClusterJoin {
     }
 
     /** Whether a node is one of those that have answered. */
-    boolean isListed(ClusterNode node) {
+    boolean isListed(ListedNode node) {
         return survey.answers().stream().anyMatch(listed -> listed.id().equals(node.id()));
     }
 
@@ -176,7 +176,7 @@ final class ClusterJoin {
                         || node.info().number("repl_may_have_lost_tail") == 1)) {
             throw new Pending(node.address() + " to catch up with its primary; its server log has the details");
         }
-        for (ClusterNode other : node.known()) {
+        for (ListedNode other : node.known()) {
             if (isReplaced(other)) {
                 change(node, "FORGET", other.id());
                 changes.accept("removed the replaced node " + other.id());
@@ -208,7 +208,7 @@ final class ClusterJoin {
             if (other.equals(node) || wasRemoved(other) || !other.isRelatedTo(cluster)) {
                 continue;
             }
-            ClusterNode entry = node.find(other.id());
+            ListedNode entry = node.find(other.id());
             if (entry == null || !entry.hasAddress() || !entry.isConnected() || !other.knows(node)) {
                 meet(node, other);
                 stranger = other;
@@ -279,7 +279,7 @@ final class ClusterJoin {
     }
 
     /** Whether a node is the former identity of one that has returned with an empty directory. */
-    private boolean isReplaced(ClusterNode node) {
+    private boolean isReplaced(ListedNode node) {
         if (isListed(node) || !node.slots().isEmpty() || node.isConnected()) {
             return false;
         }

@@ -2,10 +2,10 @@ package io.cairn.server.join;
 
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.join.Rounds.Pending;
-import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.Login;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ToolException;
@@ -108,7 +108,7 @@ public final class CreateCommand implements Callable<Integer> {
         join.requireDisjointRestores();
         boolean exists = all.stream().anyMatch(node -> isClusterOf(node, all));
         for (NodeView node : all) {
-            for (ClusterNode other : node.known()) {
+            for (ListedNode other : node.known()) {
                 if (!join.isListed(other)) {
                     throw new ToolException(
                             node.address() + " belongs to another cluster, with the node " + other.address(),

@@ -1,8 +1,8 @@
 package io.cairn.server.join;
 
 import io.cairn.engine.entry.SlotRanges;
-import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.InfoFields;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.Login;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerSession;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param known all nodes in its CLUSTER NODES, including itself
  * @param info its CLUSTER INFO, and the sections of INFO on replication and keys
  */
-record NodeView(Address address, ClusterNode myself, List<ClusterNode> known, InfoFields info) {
+record NodeView(Address address, ListedNode myself, List<ListedNode> known, InfoFields info) {
     static NodeView of(Address address, Login login) throws IOException {
         try (ServerSession session = login.connect(address.host(), address.port())) {
             // This comes first, because a restored node lists the slots of its keys only after it has loaded them.
@@ -26,9 +26,9 @@ record NodeView(Address address, ClusterNode myself, List<ClusterNode> known, In
             if (first.number("loading") == 1) {
                 throw new Rounds.Pending(address + " to load its data");
             }
-            List<ClusterNode> known = ClusterNode.all(session.call(command, "NODES"), address.host());
-            ClusterNode myself = known.stream()
-                    .filter(ClusterNode::isMyself)
+            List<ListedNode> known = ListedNode.all(session.call(command, "NODES"), address.host());
+            ListedNode myself = known.stream()
+                    .filter(ListedNode::isMyself)
                     .findFirst()
                     .orElseThrow(() -> new IOException(address + " does not list itself in CLUSTER NODES"));
             String info = session.call(command, "INFO")
@@ -56,7 +56,7 @@ record NodeView(Address address, ClusterNode myself, List<ClusterNode> known, In
     }
 
     @Nullable
-    ClusterNode find(@Nullable String id) {
+    ListedNode find(@Nullable String id) {
         return known.stream().filter(node -> node.id().equals(id)).findFirst().orElse(null);
     }
 
@@ -113,7 +113,7 @@ record NodeView(Address address, ClusterNode myself, List<ClusterNode> known, In
 
     /** Whether the node is a replica of a primary with slots, which may have failed. */
     boolean followsOwner() {
-        ClusterNode primary = find(myself.primaryId());
+        ListedNode primary = find(myself.primaryId());
         return primary != null && !primary.slots().isEmpty();
     }
 

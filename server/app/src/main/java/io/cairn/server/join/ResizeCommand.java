@@ -2,10 +2,10 @@ package io.cairn.server.join;
 
 import io.cairn.server.join.Rounds.Pending;
 import io.cairn.server.rebalance.RebalanceTool;
-import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.Login;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ToolException;
@@ -111,7 +111,7 @@ public final class ResizeCommand implements Callable<Integer> {
     }
 
     private static boolean knowsRole(NodeView observer, NodeView node) {
-        ClusterNode entry = observer.find(node.id());
+        ListedNode entry = observer.find(node.id());
         return entry != null && entry.isPrimary() == node.myself().isPrimary();
     }
 
@@ -130,14 +130,14 @@ public final class ResizeCommand implements Callable<Integer> {
     }
 
     private static boolean followsListed(NodeView node, ClusterJoin join) {
-        ClusterNode primary = node.find(node.myself().primaryId());
+        ListedNode primary = node.find(node.myself().primaryId());
         return node.myself().isPrimary() || (primary != null && join.isListed(primary));
     }
 
     private void migrate(NodeView first, ClusterJoin join) throws Pending, InterruptedException {
         List<String> drained = first.known().stream()
                 .filter(node -> !join.isListed(node) && node.isPrimary() && node.hasAddress() && !node.isFailed())
-                .map(ClusterNode::id)
+                .map(ListedNode::id)
                 .toList();
         Address seed = first.address();
         hasStartedMigrating = true;
@@ -150,12 +150,12 @@ public final class ResizeCommand implements Callable<Integer> {
     }
 
     private void forgetUnlisted(NodeView node, ClusterJoin join) throws IOException {
-        for (ClusterNode other : node.known()) {
+        for (ListedNode other : node.known()) {
             if (join.isListed(other)) {
                 continue;
             }
             String name = other.hostname().isEmpty() ? other.address() : other.hostname();
-            ClusterNode primary = node.find(other.primaryId());
+            ListedNode primary = node.find(other.primaryId());
             if (!other.slots().isEmpty()) {
                 throw new Pending("the shard of " + name + " to elect a primary");
             }

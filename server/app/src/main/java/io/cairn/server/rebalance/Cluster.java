@@ -1,7 +1,7 @@
 package io.cairn.server.rebalance;
 
 import io.cairn.engine.entry.SlotRanges;
-import io.cairn.server.tool.ClusterNode;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
 import java.io.Closeable;
@@ -32,7 +32,7 @@ final class Cluster implements Closeable {
         }
     }
 
-    private final Map<String, ClusterNode> primaries = new LinkedHashMap<>();
+    private final Map<String, ListedNode> primaries = new LinkedHashMap<>();
     private final Map<String, ServerSession> connections = new LinkedHashMap<>();
 
     private Cluster() {}
@@ -58,12 +58,12 @@ final class Cluster implements Closeable {
     private static Cluster ask(ServerAddress server) throws IOException {
         Cluster cluster = new Cluster();
         try {
-            List<ClusterNode> known;
+            List<ListedNode> known;
             try (ServerSession first = server.connect()) {
                 first.timeout(TIMEOUT_MILLIS);
-                known = ClusterNode.primaries(first.call("CLUSTER", "NODES"), server.host());
+                known = ListedNode.primaries(first.call("CLUSTER", "NODES"), server.host());
             }
-            for (ClusterNode each : known) {
+            for (ListedNode each : known) {
                 cluster.add(each, server);
             }
             cluster.check();
@@ -74,7 +74,7 @@ final class Cluster implements Closeable {
         }
     }
 
-    private void add(ClusterNode known, ServerAddress server) throws IOException {
+    private void add(ListedNode known, ServerAddress server) throws IOException {
         if (known.isFailed()) {
             if (known.slots().isEmpty()) {
                 return;
@@ -84,8 +84,8 @@ final class Cluster implements Closeable {
         ServerSession connection = server.connect(known.host(), known.port());
         connections.put(known.id(), connection);
         connection.timeout(TIMEOUT_MILLIS);
-        List<ClusterNode> own = ClusterNode.primaries(connection.call("CLUSTER", "NODES"), known.host());
-        ClusterNode itself = own.stream()
+        List<ListedNode> own = ListedNode.primaries(connection.call("CLUSTER", "NODES"), known.host());
+        ListedNode itself = own.stream()
                 .filter(each -> each.isMyself() && each.id().equals(known.id()))
                 .findFirst()
                 .orElseThrow(() -> new UnsettledException(known.address() + " is no longer a primary: try again"));
@@ -94,7 +94,7 @@ final class Cluster implements Closeable {
 
     private void check() throws IOException {
         BitSet all = new BitSet(SlotRanges.SLOTS);
-        for (ClusterNode each : primaries.values()) {
+        for (ListedNode each : primaries.values()) {
             if (each.openSlot() != null) {
                 throw new IOException(
                         "slot " + each.openSlot() + " is being migrated with SETSLOT, according to " + each.address()
@@ -112,11 +112,11 @@ final class Cluster implements Closeable {
         }
     }
 
-    List<ClusterNode> primaries() {
+    List<ListedNode> primaries() {
         return List.copyOf(primaries.values());
     }
 
-    ClusterNode primary(String id) {
+    ListedNode primary(String id) {
         return Objects.requireNonNull(primaries.get(id));
     }
 
@@ -125,8 +125,8 @@ final class Cluster implements Closeable {
     }
 
     /** Finds a primary by its node ID, a prefix of the ID, or its address. */
-    ClusterNode named(String name) {
-        List<ClusterNode> found = primaries.values().stream()
+    ListedNode named(String name) {
+        List<ListedNode> found = primaries.values().stream()
                 .filter(each -> (!name.isEmpty() && each.id().startsWith(name))
                         || each.address().equals(name))
                 .toList();

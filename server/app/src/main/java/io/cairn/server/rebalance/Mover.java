@@ -3,8 +3,8 @@ package io.cairn.server.rebalance;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.server.rebalance.Plan.Move;
-import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.Console;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
@@ -67,7 +67,7 @@ final class Mover {
 
     /** Waits for migrations that were started by others. */
     void awaitOthers() throws IOException, InterruptedException {
-        for (ClusterNode each : cluster.primaries()) {
+        for (ListedNode each : cluster.primaries()) {
             boolean isTold = false;
             for (MigrationStatus open = open(each); open != null; open = open(each)) {
                 if (!isTold) {
@@ -80,7 +80,7 @@ final class Mover {
         }
     }
 
-    private @Nullable MigrationStatus open(ClusterNode node) throws IOException {
+    private @Nullable MigrationStatus open(ListedNode node) throws IOException {
         try {
             return MigrationStatus.of(cluster.connection(node.id())).stream()
                     .filter(each -> each.isExport() && !each.isOver())
@@ -94,7 +94,7 @@ final class Mover {
     /** Cancels all migrations in progress. Returns the number of nodes that had any. */
     int cancel() throws IOException {
         int cancelled = 0;
-        for (ClusterNode each : cluster.primaries()) {
+        for (ListedNode each : cluster.primaries()) {
             if (open(each) != null) {
                 cluster.connection(each.id()).call("CLUSTER", "CANCELSLOTMIGRATIONS");
                 cancelled++;
@@ -129,7 +129,7 @@ final class Mover {
      * Returns whether the source no longer owns any of the slots. Needed because it may keep no finished migrations.
      */
     private static boolean hasLeft(ServerSession source, Move move) throws IOException {
-        return ClusterNode.primaries(source.call("CLUSTER", "NODES"), "").stream()
+        return ListedNode.primaries(source.call("CLUSTER", "NODES"), "").stream()
                 .noneMatch(each -> each.isMyself() && each.slots().intersects(move.slots()));
     }
 

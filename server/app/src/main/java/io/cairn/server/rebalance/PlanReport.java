@@ -1,8 +1,8 @@
 package io.cairn.server.rebalance;
 
 import io.cairn.engine.entry.SlotRanges;
-import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.Console;
+import io.cairn.server.tool.ListedNode;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
@@ -38,7 +38,7 @@ record PlanReport(boolean dryRun, List<Node> primaries, List<Move> moves) {
         return new PlanReport(dryRun, primaries, moves);
     }
 
-    private static BitSet slotsAfter(ClusterNode node, List<Plan.Move> plan) {
+    private static BitSet slotsAfter(ListedNode node, List<Plan.Move> plan) {
         BitSet slots = (BitSet) node.slots().clone();
         for (Plan.Move move : plan) {
             if (move.from().equals(node.id())) {

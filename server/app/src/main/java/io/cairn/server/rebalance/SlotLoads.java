@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.keyspace.KeySlot;
-import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.Console;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.ProgressLine;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerSession;
@@ -34,7 +34,7 @@ final class SlotLoads {
     /** Returns the number of keys in each slot. */
     static long[] keys(Cluster cluster) throws IOException {
         long[] keys = new long[SlotRanges.SLOTS];
-        for (ClusterNode each : cluster.primaries()) {
+        for (ListedNode each : cluster.primaries()) {
             ServerSession connection = cluster.connection(each.id());
             int[] slots = each.slots().stream().toArray();
             for (int slot : slots) {
@@ -56,7 +56,7 @@ final class SlotLoads {
                 console.messages(),
                 () -> ProgressLine.share(Math.min(1, scanned.get() / total)) + "  measuring the keys");
         try (progress) {
-            for (ClusterNode each : cluster.primaries()) {
+            for (ListedNode each : cluster.primaries()) {
                 long all = each.slots().stream().mapToLong(slot -> keys[slot]).sum();
                 measure(cluster.connection(each.id()), 1 + all / MAX_MEASURED, bytes, scanned);
             }

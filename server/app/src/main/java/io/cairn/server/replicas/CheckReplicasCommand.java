@@ -3,12 +3,12 @@ package io.cairn.server.replicas;
 import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.replicas.Report.Verdict;
-import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.JsonOption;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.ProgressLine;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
@@ -121,7 +121,7 @@ public final class CheckReplicasCommand implements Callable<Integer> {
         try (ServerSession session = server.connect()) {
             InfoFields info = InfoFields.parse(session.call("INFO"));
             if (info.number("cluster_enabled") == 1) {
-                return shards(options, ClusterNode.all(session.call("CLUSTER", "NODES"), server.host()));
+                return shards(options, ListedNode.all(session.call("CLUSTER", "NODES"), server.host()));
             }
             if (info.has("master_host")) {
                 throw new ToolException(
@@ -139,13 +139,13 @@ public final class CheckReplicasCommand implements Callable<Integer> {
     }
 
     /** A primary that has neither slots nor replicas, such as one that has been failed over, is not a shard. */
-    private List<ShardCheck> shards(ShardCheck.Options options, List<ClusterNode> all) {
-        List<ClusterNode> nodes = all.stream()
-                .sorted(Comparator.comparing(ClusterNode::host).thenComparingInt(ClusterNode::port))
+    private List<ShardCheck> shards(ShardCheck.Options options, List<ListedNode> all) {
+        List<ListedNode> nodes = all.stream()
+                .sorted(Comparator.comparing(ListedNode::host).thenComparingInt(ListedNode::port))
                 .toList();
         List<ShardCheck> shards = new ArrayList<>();
-        for (ClusterNode node : nodes) {
-            List<ClusterNode> members = nodes.stream()
+        for (ListedNode node : nodes) {
+            List<ListedNode> members = nodes.stream()
                     .filter(other -> !other.isPrimary() && node.id().equals(other.primaryId()))
                     .toList();
             if (node.isPrimary() && !(node.slots().isEmpty() && members.isEmpty())) {
@@ -155,7 +155,7 @@ public final class CheckReplicasCommand implements Callable<Integer> {
         return shards;
     }
 
-    private Node connect(ClusterNode node) throws IOException {
+    private Node connect(ListedNode node) throws IOException {
         if (!node.hasAddress()) {
             throw new IOException(ReplicaSearch.withoutAddress(node));
         }

@@ -1,8 +1,8 @@
 package io.cairn.server.replicas;
 
 import io.cairn.server.replicas.Report.Verdict;
-import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.InfoFields;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.ServerAddress;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -26,10 +26,10 @@ final class ReplicaSearch {
     }
 
     /** @param members the primary's replicas according to the cluster, which include those that are disconnected */
-    static List<Replica> of(ServerAddress server, InfoFields primary, List<ClusterNode> members) {
+    static List<Replica> of(ServerAddress server, InfoFields primary, List<ListedNode> members) {
         ReplicaSearch search = new ReplicaSearch(server);
         int linked = 0;
-        for (ClusterNode member : members) {
+        for (ListedNode member : members) {
             if (member.hasAddress()) {
                 linked += search.visit(member.host(), member.port()) ? 1 : 0;
             } else {
@@ -46,7 +46,7 @@ final class ReplicaSearch {
     }
 
     /** Explains why a cluster node without an address cannot be checked. */
-    static String withoutAddress(ClusterNode node) {
+    static String withoutAddress(ListedNode node) {
         return "the cluster does not know its address; if it was replaced, run CLUSTER FORGET " + node.id()
                 + " on all other nodes";
     }

@@ -2,8 +2,8 @@ package io.cairn.server.replicas;
 
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.replicas.Report.Verdict;
-import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.InfoFields;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.snapshot.digest.Difference;
 import java.io.IOException;
@@ -48,7 +48,7 @@ final class ShardCheck {
     private final Options options;
     private final String address;
     private final Connector connector;
-    private final List<ClusterNode> members;
+    private final List<ListedNode> members;
     private final List<Replica> replicas = new ArrayList<>();
     private @Nullable Long offset;
     private long nowMillis;
@@ -56,7 +56,7 @@ final class ShardCheck {
     private final AtomicLong comparedKeys = new AtomicLong();
 
     /** @param members the primary's replicas according to the cluster, if there is one */
-    ShardCheck(Options options, String address, Connector connector, List<ClusterNode> members) {
+    ShardCheck(Options options, String address, Connector connector, List<ListedNode> members) {
         this.options = options;
         this.address = address;
         this.connector = connector;

@@ -3,8 +3,8 @@ package io.cairn.server.status;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.platform.threads.Threads;
 import io.cairn.server.Main;
-import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.InfoFields;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param health that of the worst node; a node that is down makes it critical
  * @param nodes ordered by slots, each primary followed by its replicas
  */
-record ClusterStatus(Health health, String clusterState, long slotsOk, List<Member> nodes) {
+record ClusterStatus(HealthLevel health, String clusterState, long slotsOk, List<Member> nodes) {
     /** Nodes are queried concurrently, so that the timeouts of unresponsive ones do not add up. */
     private static final int MAX_THREADS = 64;
 
@@ -42,7 +42,7 @@ record ClusterStatus(Health health, String clusterState, long slotsOk, List<Memb
             @Nullable String primaryId,
             String slots,
             int slotCount,
-            Health health,
+            HealthLevel health,
             List<Problem> problems,
             @Nullable NodeStatus status) {}
 
@@ -50,7 +50,7 @@ record ClusterStatus(Health health, String clusterState, long slotsOk, List<Memb
     static ClusterStatus query(ServerAddress server, ServerSession first, NodeStatus own) throws IOException {
         String command = own.groupEnabled() ? "GROUP" : "CLUSTER";
         InfoFields info = InfoFields.parse(first.call(command, "INFO"));
-        List<ClusterNode> nodes = ordered(ClusterNode.all(first.call(command, "NODES"), server.host()));
+        List<ListedNode> nodes = ordered(ListedNode.all(first.call(command, "NODES"), server.host()));
         ExecutorService threads = new ThreadPoolExecutor(
                 MAX_THREADS,
                 MAX_THREADS,
@@ -65,13 +65,13 @@ record ClusterStatus(Health health, String clusterState, long slotsOk, List<Memb
                             threads))
                     .toList();
             List<Member> members = queries.stream().map(CompletableFuture::join).toList();
-            Health worst = members.stream()
+            HealthLevel worst = members.stream()
                     .map(Member::health)
                     .max(Comparator.naturalOrder())
-                    .orElse(Health.UNKNOWN);
+                    .orElse(HealthLevel.UNKNOWN);
             String state = info.text("cluster_state");
             return new ClusterStatus(
-                    worst == Health.DOWN || !state.equals("ok") ? Health.CRITICAL : worst,
+                    worst == HealthLevel.DOWN || !state.equals("ok") ? HealthLevel.CRITICAL : worst,
                     state,
                     info.number("cluster_slots_ok"),
                     members);
@@ -80,14 +80,14 @@ record ClusterStatus(Health health, String clusterState, long slotsOk, List<Memb
         }
     }
 
-    private static List<ClusterNode> ordered(List<ClusterNode> nodes) {
-        List<ClusterNode> rest = new ArrayList<>(nodes);
-        rest.sort(Comparator.comparingInt((ClusterNode node) ->
+    private static List<ListedNode> ordered(List<ListedNode> nodes) {
+        List<ListedNode> rest = new ArrayList<>(nodes);
+        rest.sort(Comparator.comparingInt((ListedNode node) ->
                         node.slots().isEmpty() ? SlotRanges.SLOTS : node.slots().nextSetBit(0))
-                .thenComparing(ClusterNode::host)
-                .thenComparingInt(ClusterNode::port));
-        List<ClusterNode> ordered = new ArrayList<>();
-        for (ClusterNode primary : rest.stream().filter(ClusterNode::isPrimary).toList()) {
+                .thenComparing(ListedNode::host)
+                .thenComparingInt(ListedNode::port));
+        List<ListedNode> ordered = new ArrayList<>();
+        for (ListedNode primary : rest.stream().filter(ListedNode::isPrimary).toList()) {
             ordered.add(primary);
             rest.stream()
                     .filter(node -> !node.isPrimary() && Objects.equals(node.primaryId(), primary.id()))
@@ -98,7 +98,7 @@ record ClusterStatus(Health health, String clusterState, long slotsOk, List<Memb
         return ordered;
     }
 
-    private static Member query(ServerAddress server, ClusterNode node, String command) {
+    private static Member query(ServerAddress server, ListedNode node, String command) {
         String remedy =
                 "If the node is gone for good, run " + command + " FORGET " + node.id() + " on all other nodes.";
         if (!node.hasAddress()) {
@@ -111,7 +111,7 @@ record ClusterStatus(Health health, String clusterState, long slotsOk, List<Memb
                 problems.add(
                         0,
                         new Problem(
-                                Health.CRITICAL,
+                                HealthLevel.CRITICAL,
                                 "marked_failed",
                                 "The node replies to clients, but the cluster considers it failed.",
                                 "If it has just restarted, wait. Otherwise check that its cluster bus port is reachable."));
@@ -122,11 +122,11 @@ record ClusterStatus(Health health, String clusterState, long slotsOk, List<Memb
         }
     }
 
-    private static Member down(ClusterNode node, String description, String remedy) {
-        return member(node, null, List.of(new Problem(Health.CRITICAL, "unreachable", description, remedy)));
+    private static Member down(ListedNode node, String description, String remedy) {
+        return member(node, null, List.of(new Problem(HealthLevel.CRITICAL, "unreachable", description, remedy)));
     }
 
-    private static Member member(ClusterNode node, @Nullable NodeStatus status, List<Problem> problems) {
+    private static Member member(ListedNode node, @Nullable NodeStatus status, List<Problem> problems) {
         return new Member(
                 node.id(),
                 node.address(),
@@ -135,7 +135,7 @@ record ClusterStatus(Health health, String clusterState, long slotsOk, List<Memb
                 SlotRanges.text(node.slots()),
                 node.slots().cardinality(),
                 status == null
-                        ? Health.DOWN
+                        ? HealthLevel.DOWN
                         : problems.isEmpty() ? status.health() : problems.get(0).severity(),
                 problems,
                 status);

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 record NodeStatus(
         String address,
-        Health health,
+        HealthLevel health,
         List<Problem> problems,
         String version,
         long uptimeSeconds,
@@ -132,7 +132,7 @@ record NodeStatus(
         return new NodeStatus(
                 address,
                 problems.isEmpty()
-                        ? info.has("ready") ? Health.OK : Health.UNKNOWN
+                        ? info.has("ready") ? HealthLevel.OK : HealthLevel.UNKNOWN
                         : problems.get(0).severity(),
                 problems,
                 version(info),
@@ -171,7 +171,7 @@ record NodeStatus(
         for (String name = "problem0"; info.has(name); name = "problem" + problems.size()) {
             InfoFields parts = info.parts(name);
             problems.add(new Problem(
-                    parts.text("severity").equals("warning") ? Health.WARNING : Health.CRITICAL,
+                    parts.text("severity").equals("warning") ? HealthLevel.WARNING : HealthLevel.CRITICAL,
                     parts.text("code"),
                     info.text(name + "_description"),
                     info.text(name + "_remedy")));

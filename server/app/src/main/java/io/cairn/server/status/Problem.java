@@ -5,4 +5,4 @@ package io.cairn.server.status;
  *
  * @param code one of the codes in docs/monitoring.md, or {@code unreachable}
  */
-record Problem(Health severity, String code, String description, String remedy) {}
+record Problem(HealthLevel severity, String code, String description, String remedy) {}

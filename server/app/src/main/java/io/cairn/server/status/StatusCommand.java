@@ -86,7 +86,7 @@ public final class StatusCommand implements Callable<Integer> {
         }
     }
 
-    private int report(Record status, Health health, Runnable asText) {
+    private int report(Record status, HealthLevel health, Runnable asText) {
         if (json.isSet()) {
             console.json(status);
         } else {

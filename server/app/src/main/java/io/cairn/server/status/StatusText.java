@@ -30,7 +30,8 @@ final class StatusText {
         Table table = new Table();
         table.add("Server", node.address() + ", " + node.version() + ", up " + duration(node.uptimeSeconds()));
         table.add(
-                "Health", node.health() + (node.health() == Health.UNKNOWN ? " (the server does not report it)" : ""));
+                "Health",
+                node.health() + (node.health() == HealthLevel.UNKNOWN ? " (the server does not report it)" : ""));
         table.add("Role", role(node));
         table.add(
                 "Data",

@@ -2,9 +2,9 @@ package io.cairn.server.trial;
 
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.platform.time.Stopwatch;
-import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Interruption;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
@@ -228,9 +228,9 @@ final class TrialCluster {
         }
         for (Node node : nodes) {
             await(node, "does not know all replicas", () -> {
-                List<ClusterNode> known = knownTo(node);
+                List<ListedNode> known = knownTo(node);
                 return known.size() == NODES
-                        && known.stream().filter(ClusterNode::isPrimary).count() == PRIMARIES;
+                        && known.stream().filter(ListedNode::isPrimary).count() == PRIMARIES;
             });
         }
         Files.createFile(directory.resolve("created"));
@@ -240,8 +240,8 @@ final class TrialCluster {
         return Math.round(primary * (double) SlotRanges.SLOTS / PRIMARIES);
     }
 
-    private static List<ClusterNode> knownTo(Node node) throws IOException {
-        return ClusterNode.all(node.call("CLUSTER", "NODES"), Node.HOST);
+    private static List<ListedNode> knownTo(Node node) throws IOException {
+        return ListedNode.all(node.call("CLUSTER", "NODES"), Node.HOST);
     }
 
     private void await(Node node, String otherwise, Condition condition) throws IOException, InterruptedException {

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.SlotRanges;
-import io.cairn.server.tool.ClusterNode;
 import io.cairn.server.tool.InfoFields;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.ToolException;
 import java.util.BitSet;
 import java.util.List;
@@ -71,8 +71,8 @@ class ClusterBootstrapTest {
     @Test
     void keepsABackupWithoutKeysAndReportsAMissingOne() throws ToolException {
         List<NodeView> nodes = List.of(withoutKeys(1, 0), withoutKeys(2, 500), withoutKeys(3, 0), withoutKeys(4, 0));
-        ClusterBootstrap bootstrap =
-                new ClusterBootstrap(Layout.of(nodes.stream().map(NodeView::address).toList(), 2), nodes);
+        ClusterBootstrap bootstrap = new ClusterBootstrap(
+                Layout.of(nodes.stream().map(NodeView::address).toList(), 2), nodes);
         ToolException refusal = assertThrows(ToolException.class, () -> bootstrap.plan(List.of()));
         assertTrue(String.valueOf(refusal.getMessage()).contains("no backup was restored"), refusal::toString);
         assertEquals(
@@ -81,7 +81,7 @@ class ClusterBootstrapTest {
     }
 
     private static NodeView withoutKeys(int port, long walStart) {
-        ClusterNode myself = new ClusterNode(
+        ListedNode myself = new ListedNode(
                 "id" + port, "127.0.0.1", port, 0, "", true, List.of("myself", "master"), null, new BitSet(), null);
         return new NodeView(
                 new Address("127.0.0.1", port),

@@ -67,7 +67,7 @@ public final class Verification {
         List<Manifest> bases = catalog.bases();
         List<Timeline> timelines = catalog.timelines();
         Map<ArchiveFile, Check> checks = new LinkedHashMap<>();
-        DataFiles dataFiles = new DataFiles(archive);
+        ArchivedDataFiles dataFiles = new ArchivedDataFiles(archive);
         for (Manifest base : bases) {
             ArchiveFile manifest = archive.manifest(base.name());
             checks.put(manifest, manifest::size); // the catalog has read it

@@ -19,9 +19,9 @@ import io.cairn.engine.rows.StoreFullException;
 import io.cairn.platform.SystemError;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.archive.ArchivedDataFiles;
 import io.cairn.server.backup.archive.Catalog;
 import io.cairn.server.backup.archive.CorruptBackupException;
-import io.cairn.server.backup.archive.DataFiles;
 import io.cairn.server.backup.archive.LogPart;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.storage.Prefetcher;
@@ -201,7 +201,7 @@ public final class Restorer {
                 .filter(file -> !file.name().equals(Divergence.FILE))
                 .toList();
         restore.retainFiles(stored.stream().map(Manifest.RowFile::name).collect(Collectors.toSet()));
-        DataFiles files = new DataFiles(archive);
+        ArchivedDataFiles files = new ArchivedDataFiles(archive);
         Path targetDir = restore.directory();
         try (Prefetcher<Manifest.RowFile, Long> copies =
                 new Prefetcher<>(stored, true, file -> files.restore(file, targetDir.resolve(file.name())))) {

@@ -55,7 +55,7 @@ public final class ClusterMachine {
     private final StepDown stepDown;
     private final ShardReports shard;
     private final ElectionGuard guard;
-    private final Election election;
+    private final FailoverElection election;
     private final ReplicaMigration migration;
     private final Operator operator;
     private final Map<String, Long> received = new ConcurrentHashMap<>();
@@ -82,7 +82,7 @@ public final class ClusterMachine {
         resignation = new Resignation(nodes, ports, electorate, manualFailover, shard);
         stepDown = new StepDown(nodes, ports, electorate, manualFailover, shard);
         guard = new ElectionGuard(nodes, ports, messenger, shard);
-        election = new Election(nodes, ports, messenger, role, manualFailover, guard, electorate, backoff);
+        election = new FailoverElection(nodes, ports, messenger, role, manualFailover, guard, electorate, backoff);
         migration = new ReplicaMigration(nodes, ports, role, electorate);
         operator = new Operator(nodes, ports, messenger, role, claims, manualFailover, guard);
         describeMyself(); // Clients may ask for the address before the first tick.

@@ -3,7 +3,7 @@ package io.cairn.server.status;
 import java.util.Locale;
 
 /** The health of a node or a cluster, from best to worst. */
-enum Health {
+enum HealthLevel {
     OK,
     /** The server does not report its health: it is Redis, Valkey or an older Cairn. */
     UNKNOWN,

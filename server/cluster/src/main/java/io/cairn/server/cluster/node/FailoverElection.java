@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Guarded by the node's {@link ClusterMachine}</i>, except for {@link #awaited}.
  */
-final class Election {
-    private static final Logger LOG = LoggerFactory.getLogger(Election.class);
+final class FailoverElection {
+    private static final Logger LOG = LoggerFactory.getLogger(FailoverElection.class);
     private static final long DELAY_MILLIS = 500;
     private static final long RANK_MILLIS = 1_000;
     private static final long SHARD_MILLIS = 250;
@@ -64,7 +64,7 @@ final class Election {
     private boolean isWon;
     private String loggedReason = "";
 
-    Election(
+    FailoverElection(
             KnownNodes nodes,
             NodePorts ports,
             Messenger messenger,

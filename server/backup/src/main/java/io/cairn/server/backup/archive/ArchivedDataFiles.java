@@ -16,10 +16,10 @@ import java.nio.file.Path;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class DataFiles {
+public final class ArchivedDataFiles {
     private final Archive archive;
 
-    public DataFiles(Archive archive) {
+    public ArchivedDataFiles(Archive archive) {
         this.archive = archive;
     }
 

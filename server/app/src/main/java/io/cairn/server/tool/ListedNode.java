@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param primaryId the node that a replica follows; otherwise null
  * @param openSlot a slot that SETSLOT has marked as migrating or importing, or null; a node reports only its own
  */
-public record ClusterNode(
+public record ListedNode(
         String id,
         String host,
         int port,
@@ -39,7 +39,7 @@ public record ClusterNode(
      *
      * @param askedHost the host at which the replying node was reached, since it may not know its own address
      */
-    public static List<ClusterNode> all(String nodes, String askedHost) throws IOException {
+    public static List<ListedNode> all(String nodes, String askedHost) throws IOException {
         try {
             return nodes.lines()
                     .map(line -> of(line.split(" "), askedHost))
@@ -51,13 +51,13 @@ public record ClusterNode(
     }
 
     /** Like {@link #all}, but returns only the primaries that have an address. */
-    public static List<ClusterNode> primaries(String nodes, String askedHost) throws IOException {
+    public static List<ListedNode> primaries(String nodes, String askedHost) throws IOException {
         return all(nodes, askedHost).stream()
                 .filter(node -> node.isPrimary() && node.hasAddress())
                 .toList();
     }
 
-    private static ClusterNode of(String[] words, String askedHost) {
+    private static ListedNode of(String[] words, String askedHost) {
         String address = words[ADDRESS_AT].replaceFirst("[@,].*", "");
         int colon = address.lastIndexOf(':');
         String[] busAndNames = words[ADDRESS_AT].replaceFirst("^[^@]*@?", "").split(",", -1);
@@ -70,7 +70,7 @@ public record ClusterNode(
                 slots.or(SlotRanges.of(word));
             }
         }
-        return new ClusterNode(
+        return new ListedNode(
                 words[ID_AT],
                 colon == 0 ? askedHost : address.substring(0, colon),
                 Integer.parseInt(address.substring(colon + 1)),
