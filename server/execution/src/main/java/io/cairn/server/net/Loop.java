@@ -59,13 +59,13 @@ final class Loop {
             (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 1024);
 
     /** Limit over all connections for requests waiting to run, and for replies waiting for the end of the iteration. */
-    private static final int MAX_TURN_BYTES = 4 * MAX_REPLY_BYTES;
+    private static final int MAX_ITERATION_BYTES = 4 * MAX_REPLY_BYTES;
 
     private static final int MAX_COMMANDS_PER_COMMIT = 8192;
 
     // After this many commands or this much time, the rest wait until sockets have been read and new clients accepted.
-    static final int MAX_COMMANDS_PER_TURN = 1024;
-    private static final long MAX_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    static final int MAX_COMMANDS_PER_ITERATION = 1024;
+    private static final long MAX_ITERATION_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private static final int MAX_EVENTS_PER_COMMIT = 16;
     private static final int MAX_LOGGED_CLOSINGS = 10; // closed connections logged per second
@@ -247,7 +247,7 @@ final class Loop {
     /** Queues a connection whose requests run, in FIFO order, after all ready sockets have been read. */
     void ready(Connection connection) {
         add(ready, connection);
-        if (readyBytes > MAX_TURN_BYTES) {
+        if (readyBytes > MAX_ITERATION_BYTES) {
             endTurn(); // otherwise many clients could fill the heap before the first request runs
         }
     }
@@ -287,8 +287,8 @@ final class Loop {
      * their size limit.
      */
     boolean isTurnOver() {
-        return (turnCommands >= MAX_COMMANDS_PER_TURN || worker.busyNanos() - busyNanos >= MAX_TURN_NANOS)
-                && readyBytes <= MAX_TURN_BYTES;
+        return (turnCommands >= MAX_COMMANDS_PER_ITERATION || worker.busyNanos() - busyNanos >= MAX_ITERATION_NANOS)
+                && readyBytes <= MAX_ITERATION_BYTES;
     }
 
     /** Prefetches the rows of a connection's next requests into the CPU cache. */
@@ -359,7 +359,7 @@ final class Loop {
     void ran(Connection connection) {
         endDismissed();
         unsentBytes += connection.replyQueue().writtenBytes();
-        if (unsentBytes > MAX_TURN_BYTES) {
+        if (unsentBytes > MAX_ITERATION_BYTES) {
             finishBatch(); // otherwise many clients could fill the heap with replies that they are ready to read
         }
     }

@@ -195,7 +195,7 @@ public final class Network implements AutoCloseable {
 
     private void serve(Channel channel, boolean isSecure) {
         if (isSecure) {
-            greet(channel);
+            admitWithTls(channel);
         } else {
             listenFor(channel);
         }
@@ -334,7 +334,7 @@ public final class Network implements AutoCloseable {
     }
 
     /** Admits a connection that starts with a TLS handshake. */
-    private void greet(Channel channel) {
+    private void admitWithTls(Channel channel) {
         Handshakes arriving = Objects.requireNonNull(handshakes.get(channel.eventLoop()));
         if (arriving.isCrowded()) {
             services.counters().rejectedConnections.increment();

@@ -26,7 +26,7 @@ final class RequestFetch {
     }
 
     /** No more requests than this run in one iteration. */
-    private static final int MAX_REQUESTS = Loop.MAX_COMMANDS_PER_TURN;
+    private static final int MAX_REQUESTS = Loop.MAX_COMMANDS_PER_ITERATION;
 
     private final RowFetch keys;
     private final ElementFetch elements;

@@ -164,7 +164,7 @@ final class BusNetwork implements Executor, AutoCloseable {
                     .childHandler(new ChannelInitializer<Channel>() {
                         @Override
                         protected void initChannel(Channel channel) {
-                            greet(channel);
+                            addFirstHandler(channel);
                             channel.pipeline().addLast(new Input(channel, null));
                         }
                     })
@@ -184,7 +184,7 @@ final class BusNetwork implements Executor, AutoCloseable {
         }
     }
 
-    private void greet(Channel channel) {
+    private void addFirstHandler(Channel channel) {
         if (!tls.isForCluster()) {
             channel.pipeline().addLast(tls.plainText());
         } else if (handshakes.isCrowded()) {
