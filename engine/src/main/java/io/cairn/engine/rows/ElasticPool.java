@@ -75,6 +75,11 @@ public final class ElasticPool<T> implements AutoCloseable {
         LockSupport.unpark(woken);
     }
 
+    /** The number of tasks that may run at a time, as set with the last one. */
+    public synchronized int limit() {
+        return limit;
+    }
+
     private int running() {
         return threads.size() - idle.size();
     }

@@ -200,7 +200,7 @@ final class FileMergeCursor implements RowCursor {
                 break;
             }
             nextBatches.add(later);
-            pool.threads().add(later, BATCHES_AHEAD);
+            pool.threads().add(later, Math.max(BATCHES_AHEAD, pool.threads().limit())); // clients share the pool
         }
         batchRows = next.rows();
         batch = next.keys();
