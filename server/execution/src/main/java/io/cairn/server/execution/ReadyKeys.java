@@ -18,12 +18,14 @@ final class ReadyKeys implements ChangeListener {
     private final Waiters waiters;
     private final WorkerPool pool;
     private final ConditionPoller conditions;
+    private final Pause pause;
     private final Set<Changed> scheduled = ConcurrentHashMap.newKeySet();
 
-    ReadyKeys(Waiters waiters, WorkerPool pool, ConditionPoller conditions) {
+    ReadyKeys(Waiters waiters, WorkerPool pool, ConditionPoller conditions, Pause pause) {
         this.waiters = waiters;
         this.pool = pool;
         this.conditions = conditions;
+        this.pause = pause;
     }
 
     @Override
@@ -46,8 +48,13 @@ final class ReadyKeys implements ChangeListener {
         }
     }
 
+    /** Serving a blocked pop is a write, so this waits for the end of a pause. */
     @Override
     public void changedAll() {
-        waiters.keys().forEach(key -> changed(key.db(), key.key()));
+        if (pause.isOn()) {
+            conditions.await(new Pause.Hold(() -> !pause.isOn()), this::changedAll);
+        } else {
+            waiters.keys().forEach(key -> changed(key.db(), key.key()));
+        }
     }
 }

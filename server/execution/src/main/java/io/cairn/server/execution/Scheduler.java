@@ -59,7 +59,7 @@ public final class Scheduler implements AutoCloseable {
                 batch -> new Worker(
                         batch, counters, counters.newThread(table.all().size()), transactions, waiters, pause));
         conditions = new ConditionPoller(() -> pool.refuseScripts(busy));
-        context.changes(new ReadyKeys(waiters, pool, conditions));
+        context.changes(new ReadyKeys(waiters, pool, conditions, pause));
     }
 
     /** Calls {@code again} on the polling thread when the condition is over. The callback must not block. */

@@ -175,9 +175,9 @@ final class Connection extends ChannelInboundHandlerAdapter
         return life == Life.OPEN;
     }
 
-    /** Whether the client has completed its TLS handshake, if any, and is authenticated. */
+    /** Whether the client has completed its TLS handshake, if any, and has logged in. */
     boolean hasLoggedIn() {
-        return session != null && session.isAuthenticated();
+        return session != null && session.hasLoggedIn();
     }
 
     boolean isGone() {

@@ -74,6 +74,7 @@ public final class Session implements Caller {
     private volatile int db;
     private volatile int protocol = 2;
     private volatile boolean authenticated;
+    private volatile boolean wasAuthenticated;
     private volatile boolean noEvict;
     private volatile boolean noTouch;
     private volatile boolean importSource;
@@ -293,6 +294,11 @@ public final class Session implements Caller {
     /** Whether the client has authenticated or needs no authentication. */
     public boolean isAuthenticated() {
         return authenticated || account.isOpen();
+    }
+
+    /** Whether the client is authenticated, or was until a RESET. */
+    public boolean hasLoggedIn() {
+        return wasAuthenticated || isAuthenticated();
     }
 
     /** Authenticates the client as the given user. */
@@ -596,6 +602,7 @@ public final class Session implements Caller {
         if (replies == Replies.OFF) { // a pending SKIP still applies to the reply to RESET
             replies = Replies.ON;
         }
+        wasAuthenticated |= authenticated;
         account = defaultUser;
         authenticated = defaultUser.isOpen();
     }

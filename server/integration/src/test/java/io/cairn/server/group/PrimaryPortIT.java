@@ -109,6 +109,9 @@ class PrimaryPortIT {
         relay.text("CONFIG", "SET", "maxclients", 64);
         RawClient member = connect(relay.primaryPort());
         assertEquals("+OK\r\n", member.call("AUTH", "secret"));
+        RawClient pooled = connect(relay.primaryPort());
+        assertEquals("+OK\r\n", pooled.call("AUTH", "secret"));
+        assertEquals("+RESET\r\n", pooled.call("RESET"));
         List<RawClient> strangers = new ArrayList<>();
         String reply;
         do {
@@ -119,9 +122,10 @@ class PrimaryPortIT {
         for (int i = 0; i < 3; i++) {
             assertEquals("+PONG\r\n", connect(relay.port()).call("PING"));
         }
-        relay.awaitReply("group_relayed_clients:1\r", "INFO", "cluster");
+        relay.awaitReply("group_relayed_clients:2\r", "INFO", "cluster");
         assertEquals("", strangers.get(0).readAll());
         assertEquals("+PONG\r\n", member.call("PING"));
+        assertEquals("+OK\r\n", pooled.call("AUTH", "secret"));
     }
 
     @Test
@@ -174,6 +178,11 @@ class PrimaryPortIT {
             return false;
         });
         primary.text("LPUSH", "jobs", "job");
+        primary.text("CLIENT", "PAUSE", Presets.NEVER_MILLIS, "WRITE");
+        String length = primary.text("LLEN", "jobs");
+        Thread.sleep(3_000); // The handover is abandoned meanwhile, which must not pop an element during the pause.
+        assertEquals(length, primary.text("LLEN", "jobs"));
+        primary.text("CLIENT", "UNPAUSE");
         assertContains("job\r\n", blocked.reply());
     }
 
