@@ -39,7 +39,7 @@ final class TypeSupport {
         }
         if (used.isNewerThan(hello.newestType())) {
             LOG.warn(
-                    "replica runs an earlier release, and cannot synchronize while keys of a newer type exist; upgrade it"
+                    "replica runs an earlier release, and cannot receive the keys or indexes of a newer type; upgrade it"
                             + " replica={} type={}",
                     replica,
                     used.typeName());

@@ -13,6 +13,7 @@ import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.server.SmallDisk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
@@ -143,6 +144,28 @@ final class IndexRecoveryIT {
                 "docs, ready",
                 CommandRun.of("status", "-t", 180, "-p", node.port()).out());
         Await.await("the files count towards the budget", () -> docs.number("search_cache_bytes") > 0);
+    }
+
+    /** Only the index has the small file system, so the free-space check of the keyspace does not see it fill up. */
+    @Test
+    void anIndexWithoutSpaceDoesNotStopWritesAndCatchesUpLater() throws IOException {
+        Node node = add(Program.IN_PROCESS).start();
+        try (SmallDisk disk = SmallDisk.mount(testbed.directory().resolve("small"), "16m")) {
+            Files.createSymbolicLink(
+                    node.directory().resolve("search"),
+                    Files.createDirectory(disk.root().resolve("search")));
+            Docs docs = new Docs(node::port).write(0, 500, "red").create().awaitIndexed();
+            disk.leave(0);
+            docs.write(400, 3400, "blue");
+            docs.awaitReply("code=index_failed", "INFO", "health");
+            assertEquals("3400", docs.reply("DBSIZE"));
+
+            disk.resize("32m");
+            docs.awaitIndexed().assertCount(400, "red");
+            docs.assertCount(3000, "blue");
+            docs.assertBuilds(1);
+            node.stop();
+        }
     }
 
     @Test

@@ -290,7 +290,7 @@ final class Indexer {
                     LocalFiles.deleteRecursively(path);
                 }
             }
-            if (kept.isEmpty() && list().isEmpty()) {
+            if (kept.isEmpty() && list().isEmpty() && !Files.isSymbolicLink(directory)) {
                 Files.deleteIfExists(directory);
             }
         } catch (IOException | UncheckedIOException e) {
