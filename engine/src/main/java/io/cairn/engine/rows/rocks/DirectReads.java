@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
+import io.cairn.platform.files.LocalFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -12,13 +13,19 @@ import java.util.Locale;
  * <p>If the data is many times larger than the page cache, nearly every read loads pages and evicts others without
  * benefit, which costs a sixth of the CPU time of a disk read. If the data fits, the page cache saves reads.
  *
+ * <p>RocksDB fixes the choice when it opens a store, which may outgrow memory later. Compactions therefore read with
+ * direct I/O whatever the size. They still write through the page cache, so that clients find a small store there.
+ *
  * <p><i>Immutable.</i>
  */
 public enum DirectReads {
     /**
-     * Uses direct I/O if the data is larger than all memory when the store is opened, and the file system supports it.
+     * Becomes {@link #YES} if the data is larger than all memory when the store is opened, and otherwise
+     * {@link #COMPACTIONS}, provided that the file system supports direct I/O.
      */
     AUTO,
+    /** Uses direct I/O only for the input files of compactions. */
+    COMPACTIONS,
     /** Always uses direct I/O. */
     YES,
     /** Never uses direct I/O. */
@@ -27,6 +34,24 @@ public enum DirectReads {
     /** Parses a name, ignoring case. */
     public static DirectReads named(String name) {
         return valueOf(name.toUpperCase(Locale.ROOT));
+    }
+
+    /** Whether the file system of a store's directory supports direct I/O. An existing store is not written to. */
+    static boolean areSupported(Path directory) {
+        Path current = directory.resolve("CURRENT");
+        if (Files.exists(current)) {
+            return LocalFiles.allowsDirectReads(current);
+        }
+        Path probe = directory.resolve("direct-io-probe");
+        try {
+            try {
+                return LocalFiles.allowsDirectReads(Files.write(probe, new byte[1]));
+            } finally {
+                Files.deleteIfExists(probe);
+            }
+        } catch (IOException e) {
+            return false; // opening the store reports the problem
+        }
     }
 
     /** Whether the SST and blob files in a directory are larger than {@code memoryBytes} in total. */

@@ -127,7 +127,11 @@ public final class RocksDatabase {
                         e.getMessage());
             }
         }
-        return open(directory, new RocksTuning(options, purpose), purpose == RocksTuning.Purpose.CHECKPOINT);
+        boolean readOnly = purpose == RocksTuning.Purpose.CHECKPOINT;
+        boolean compactsDirectly =
+                !readOnly && options.directReads() == DirectReads.AUTO && DirectReads.areSupported(directory);
+        RocksOptions chosen = compactsDirectly ? options.withDirectReads(DirectReads.COMPACTIONS) : options;
+        return open(directory, new RocksTuning(chosen, purpose), readOnly);
     }
 
     /**

@@ -108,7 +108,7 @@ public record RocksOptions(
                 databaseOptions);
     }
 
-    /** The memory in which a bulk load sorts its rows, or a compaction reads ahead. */
+    /** The memory in which a bulk load sorts its rows, or its compaction reads ahead. */
     public long workBytes() {
         return Math.min(blockCacheBytes, Math.max(MIN_WORK_BYTES, pool.bytes() / WORK_SHARE));
     }

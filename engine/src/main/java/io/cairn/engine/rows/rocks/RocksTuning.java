@@ -68,6 +68,7 @@ public final class RocksTuning implements AutoCloseable {
     static final long FILE_BYTES = 64 << 20;
 
     private static final int LEVEL_0_FILES = 12;
+    private static final int LEVEL_0_MAX_FILES = 96;
     private static final int LEVEL_0_MEMTABLES = 6;
 
     /** The options that {@link LevelSizer} changes or relies on. */
@@ -92,6 +93,9 @@ public final class RocksTuning implements AutoCloseable {
 
     /** RocksDB's default for the size of a compaction, in files of the target size. */
     private static final int COMPACTION_FILES = 25;
+
+    /** The threads of one compaction out of level 0. With direct reads, one of them works while the other waits. */
+    private static final int SUBCOMPACTIONS = 2;
 
     /** What the database is opened for. */
     public enum Purpose {
@@ -287,20 +291,27 @@ public final class RocksTuning implements AutoCloseable {
     }
 
     /**
-     * The compaction read-ahead size per input file. With direct reads it counts as process memory, and a bulk load
-     * leaves dozens of files that are compacted at once.
+     * The compaction read-ahead size per input file. With direct reads it counts as process memory, and each
+     * subcompaction reads all files of level 0 at once. Together they need at most half as much as the block cache.
      */
-    private static long compactionReadaheadBytes(long workBytes) {
-        return Math.min(2 << 20, Math.max(128 << 10, workBytes / 256));
+    private static long compactionReadaheadBytes(long blockCacheBytes) {
+        return Math.min(2 << 20, Math.max(64 << 10, blockCacheBytes / 2 / SUBCOMPACTIONS / LEVEL_0_MAX_FILES));
     }
 
     private DBOptions database() {
         Properties names = new Properties();
+        OptionString configured = new OptionString(options.databaseOptions());
         set(names, "max_background_jobs", options.backgroundJobs());
+        set(names, "max_subcompactions", Math.min(SUBCOMPACTIONS, options.backgroundJobs()));
         set(names, "max_open_files", options.maxOpenFiles());
         set(names, "use_direct_reads", options.directReads() == DirectReads.YES);
+        // RocksDB refuses direct I/O together with memory-mapped files.
+        set(
+                names,
+                "use_direct_io_for_compaction_reads",
+                options.directReads() == DirectReads.COMPACTIONS && !configured.has("allow_mmap_reads"));
         set(names, "bytes_per_sync", 1 << 20);
-        set(names, "compaction_readahead_size", compactionReadaheadBytes(options.workBytes()));
+        set(names, "compaction_readahead_size", compactionReadaheadBytes(options.blockCacheBytes()));
         set(names, "keep_log_file_num", 4);
         set(names, "max_log_file_size", 16 << 20);
         set(names, "info_log_level", purpose == Purpose.LIVE ? "INFO_LEVEL" : "WARN_LEVEL");
@@ -312,7 +323,7 @@ public final class RocksTuning implements AutoCloseable {
             set(names, "max_background_jobs", Math.max(8, options.backgroundJobs()));
             set(names, "max_subcompactions", options.backgroundJobs());
         }
-        new OptionString(options.databaseOptions()).addTo(names);
+        configured.addTo(names);
         DBOptions created;
         try (ConfigOptions strict = new ConfigOptions()) {
             strict.setIgnoreUnknownOptions(false);
@@ -355,7 +366,7 @@ public final class RocksTuning implements AutoCloseable {
         set(names, "max_bytes_for_level_base", Math.max(64 << 20, LEVEL_0_MEMTABLES * options.writeBufferBytes()));
         // CompactionPacer throttles writers long before these are reached.
         set(names, "level0_slowdown_writes_trigger", 64);
-        set(names, "level0_stop_writes_trigger", 96);
+        set(names, "level0_stop_writes_trigger", LEVEL_0_MAX_FILES);
         set(names, "compression_per_level", compressionPerLevel());
         OptionString configured = new OptionString(options.familyOptions());
         if (!configured.has("compression_per_level")) {

@@ -220,7 +220,7 @@ public final class RocksWriter implements AutoCloseable {
     public void rewrite(Family family, List<FamilyFiles.Sst> files, boolean usesZstd) {
         List<String> names = files.stream().map(FamilyFiles.Sst::name).toList();
         database.work("rewrite files", db -> {
-            try (CompactionOptions how = new CompactionOptions()) {
+            try (CompactionOptions how = new CompactionOptions().setMaxSubcompactions(1)) {
                 how.setCompression(
                         usesZstd ? CompressionType.ZSTD_COMPRESSION : CompressionType.DISABLE_COMPRESSION_OPTION);
                 if (!compactionsCanceled && names.stream().allMatch(this::isIntact)) {

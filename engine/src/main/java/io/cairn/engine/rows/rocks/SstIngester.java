@@ -235,7 +235,7 @@ public final class SstIngester {
 
     /**
      * Reads a file back into the page cache, from which {@link SstFileWriter} has evicted it. Otherwise its first
-     * readers and its compaction would go to the disk even if all data fits into memory.
+     * readers would go to the disk even if all data fits into memory.
      */
     private void cache(Path file) throws RocksDBException {
         long storeBytes = database.db().getAggregatedLongProperty("rocksdb.live-sst-files-size");

@@ -1,16 +1,23 @@
 package io.cairn.engine.rows.rocks;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.disk.RocksRowStore;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +33,51 @@ class DirectReadsTest {
         assertFalse(DirectReads.isLarger(directory, 8192));
         assertTrue(DirectReads.isLarger(directory, 8191));
         assertFalse(DirectReads.isLarger(directory.resolve("missing"), 0));
+    }
+
+    @Test
+    void areUsedByTheCompactionsOfAStoreThatStartsEmpty() throws Exception {
+        assumeTrue(DirectReads.areSupported(directory), "the file system has no direct I/O");
+        try (Stream<Path> files = Files.list(directory)) {
+            assertEquals(List.of(), files.toList());
+        }
+        assertTrue(compactsDirectly(DirectReads.AUTO, ""));
+        assertTrue(compactsDirectly(DirectReads.AUTO, ""), "after a restart");
+        assertFalse(compactsDirectly(DirectReads.NO, ""));
+        assertFalse(compactsDirectly(DirectReads.AUTO, "use_direct_io_for_compaction_reads=false"));
+        assertFalse(compactsDirectly(DirectReads.AUTO, "allow_mmap_reads=true"));
+    }
+
+    /** Opens the store and compacts two files. Returns whether RocksDB has recorded the option. */
+    private boolean compactsDirectly(DirectReads use, String databaseOptions) throws IOException {
+        RocksOptions options = new RocksOptions(
+                1 << 20, 0, 1 << 20, 2, 0, 4096, RocksOptions.Compression.LZ4, use, 256, "", databaseOptions);
+        byte[] key = {1};
+        try (RocksRowStore store = RocksRowStore.open(directory, options)) {
+            for (byte value = 0; value < 2; value++) {
+                RowBatch batch = store.newBatch();
+                batch.put(Family.ROWS, key, new byte[] {value});
+                for (int row = 0; row < 5000; row++) {
+                    batch.put(
+                            Family.ROWS, ByteBuffer.allocate(12).putInt(8, row).array(), new byte[100]);
+                }
+                store.write(batch);
+                store.flush();
+            }
+            store.compact();
+            assertTrue(
+                    store.stats().get("compaction_read_bytes") > 0,
+                    store.stats().toString());
+            assertArrayEquals(new byte[] {1}, store.get(Family.ROWS, key, ReadOptions.DISK));
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            String recorded =
+                    Files.readString(files.filter(file -> file.toString().contains("OPTIONS-"))
+                            .max(Comparator.naturalOrder())
+                            .orElseThrow());
+            assertTrue(recorded.contains("use_direct_reads=false") && recorded.contains("max_subcompactions=2"));
+            return recorded.contains("use_direct_io_for_compaction_reads=true");
+        }
     }
 
     @Test

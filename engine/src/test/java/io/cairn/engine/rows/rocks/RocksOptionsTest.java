@@ -18,7 +18,8 @@ class RocksOptionsTest {
             MemoryBudget budget = MemoryBudget.of(0, new MachineMemory(bytes, bytes), bytes / 10);
             RocksOptions options = RocksOptions.defaults(budget, 2, -1);
             try (RocksTuning tuning = new RocksTuning(options, RocksTuning.Purpose.LIVE)) {
-                long ahead = tuning.databaseOptions().compactionReadaheadSize();
+                long ahead = tuning.databaseOptions().compactionReadaheadSize()
+                        * tuning.databaseOptions().maxSubcompactions();
                 long files = 80; // more are not left: writers would wait
                 assertTrue(files * ahead < options.blockCacheBytes() / 2, mebibytes + " MB: " + ahead);
             }

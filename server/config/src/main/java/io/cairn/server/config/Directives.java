@@ -257,7 +257,8 @@ public final class Directives {
     public static final Directive ROCKS_DIRECT_READS = ROCKSDB.directive(Kind.CHOICE, "rocksdb-direct-reads", "auto")
             .choices("auto", "yes", "no")
             .fixed()
-            .doc("Whether reads bypass the page cache; auto does so if the data is larger than memory at startup.");
+            .doc("Whether reads bypass the page cache. With auto, those of compactions always do, and all others if the"
+                    + " data is larger than memory at startup.");
     public static final Directive ROCKS_FAMILY_OPTIONS = ROCKSDB.directive(Kind.TEXT, "rocksdb-family-options", "")
             .fixed()
             .doc("Additional column family options, as a RocksDB option string: name=value;name=value.");

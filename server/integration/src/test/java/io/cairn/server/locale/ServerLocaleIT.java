@@ -82,6 +82,7 @@ final class ServerLocaleIT {
     @ParameterizedTest(name = "{0}, embedded: {1}")
     @MethodSource("servers")
     void startsAndRecognizesDiskFaults(SystemLocale locale, boolean isEmbedded) throws Exception {
+        disk.inject("buffered", "");
         try (RespClient client = new RespClient(start(locale, isEmbedded))) {
             fill(client);
             checkOptionsOfRocksDb();
@@ -160,14 +161,12 @@ final class ServerLocaleIT {
     }
 
     private void checkScrubWithoutDirectIo(RespClient client) throws IOException {
-        Path fault = disk.inject("buffered", "");
         Path expected = disk.inject("direct-expected", "");
         client.succeed("SCRUB");
         awaitQuietly(
                 "the scrub ends", () -> !persistence(client, "scrub_last_time").equals("0"));
         assertFalse(Files.exists(expected), "the scrub has not tried direct I/O");
         assertEquals("0", persistence(client, "corrupt_files"));
-        Files.delete(fault);
     }
 
     /** A save that fails for any other reason stops the writes, including the deletions that would free space. */

@@ -77,6 +77,15 @@ public final class LocalFiles {
         sync(file.resolveSibling(""));
     }
 
+    /** Whether a direct read of an existing file succeeds. */
+    public static boolean allowsDirectReads(Path path) {
+        try (OpenFile file = UncachedFile.open(path)) {
+            return file instanceof UncachedFile && file.read(ByteBuffer.allocate(1), 0) > 0;
+        } catch (IOException e) {
+            return false; // some file systems refuse only the read
+        }
+    }
+
     /** Opens a file for sequential reads that bypass the page cache where the file system allows it. */
     public static InputStream readUncached(Path path) throws IOException {
         OpenFile file = UncachedFile.open(path);
