@@ -16,6 +16,7 @@ public final class CachedRows implements AutoCloseable {
     private final CacheMemory memory;
     private final RowRing ring;
     private final CacheSizer sizer;
+    private final ValueAdmission values = new ValueAdmission();
     private final RowCache[] caches = new RowCache[KINDS.length];
 
     /** Creates a cache that grows to {@code maxBytes}, as far as the pool has room. */
@@ -30,7 +31,7 @@ public final class CachedRows implements AutoCloseable {
         this.memory = memory;
         this.ring = new RowRing(memory, KINDS.length);
         for (RowCache.Kind kind : KINDS) {
-            caches[kind.ordinal()] = new RowCache(kind, ring);
+            caches[kind.ordinal()] = new RowCache(kind, ring, values);
         }
         this.sizer = new CacheSizer(ring, memory, maxBytes, pool);
     }
@@ -43,6 +44,11 @@ public final class CachedRows implements AutoCloseable {
     /** The size to which the cache can currently grow. */
     public long capacityBytes() {
         return Math.min(maxBytes, memory.limitBytes());
+    }
+
+    /** Records whether all rows of the store fit into the cache, which then takes every value that is written. */
+    public void storeFits(boolean fits) {
+        values.update(capacityBytes(), fits);
     }
 
     /** Raises the capacity to what the pool has free now, instead of gradually. */

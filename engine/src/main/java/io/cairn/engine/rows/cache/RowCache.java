@@ -7,6 +7,7 @@ import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.ScoreKeys;
+import io.cairn.engine.rows.SplitRow;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -57,8 +58,8 @@ public final class RowCache implements CommitListener {
     /** The kind of rows that a cache holds. */
     public enum Kind {
         /**
-         * META rows, complete if their value was read or written, and otherwise their heads. Every written row is
-         * cached, because the next write to its key needs it.
+         * META rows, complete if their value was read, and otherwise possibly only their heads. Every written row or
+         * {@linkplain ValueAdmission its head} is cached, because the next write to its key needs it.
          */
         METAS(Family.META, MetaKey.NAMESPACE_BYTES, true, RowLog.RECORD_MAX, "row_cache"),
         /**
@@ -118,9 +119,11 @@ public final class RowCache implements CommitListener {
     private long endedTo;
 
     private final CompleteCollections completeVersions = new CompleteCollections();
+    private final ValueAdmission values;
     private int unused; // keeps the prefetching from being optimized away
 
-    RowCache(Kind kind, RowRing rows) {
+    RowCache(Kind kind, RowRing rows, ValueAdmission values) {
+        this.values = values;
         this.kind = kind;
         this.rows = rows;
         this.index = rows.index;
@@ -288,7 +291,7 @@ public final class RowCache implements CommitListener {
 
     /**
      * Like {@link #fill}, for a META row that was joined from a head and its value row. It replaces that head if it is
-     * cached. The stamp covers this case too: after a write of the value, a head is cached again only after an eviction.
+     * cached. The stamp covers this case too: a write of the value that leaves a head in the cache advances it.
      */
     public void fillJoined(int hash, int namespace, byte[] key, byte[] head, byte[] row, int stamp) {
         if (RowLog.recordBytes(key, row) > kind.recordMax) {
@@ -298,6 +301,9 @@ public final class RowCache implements CommitListener {
         writeLock.lock();
         try {
             boolean isCached = locate(hash, namespace, key) >= 0;
+            if (isCached) {
+                values.missed(row.length);
+            }
             if (stamp(hash) == stamp
                     && (!isCached || Arrays.equals(head, peekPrefix(hash, namespace, key, head.length + 1)))) {
                 insert(hash, namespace, key, row, isCached);
@@ -380,6 +386,7 @@ public final class RowCache implements CommitListener {
                 int[] deleted = changes.hashesOfDeleted();
                 unused += touch(deleted, deleted.length);
             }
+            applier.splitsRows = kind == Kind.METAS && batch.splitsRows();
             changes.visit(applier);
         } catch (RuntimeException | Error e) {
             completeVersions.abandon(); // it is now unknown which rows are missing
@@ -390,11 +397,14 @@ public final class RowCache implements CommitListener {
     }
 
     private final class Applier implements RowChanges.Visitor {
+        boolean splitsRows;
+
         @Override
-        public void put(int hash, int namespace, byte[] key, byte[] row) {
+        public void put(int hash, int namespace, byte[] key, byte[] written) {
             if (!kind.holds(key)) {
                 return;
             }
+            byte[] row = splitsRows && SplitRow.isLong(written) ? valueOrHead(hash, namespace, key, written) : written;
             int slot = locate(hash, namespace, key);
             if (slot >= 0 && replaced(hash, slot, key, row)) {
                 return;
@@ -427,9 +437,21 @@ public final class RowCache implements CommitListener {
         }
     }
 
+    /** Returns what to cache of a long row that is written. A key that is cached with its value keeps one. */
+    private byte[] valueOrHead(int hash, int namespace, byte[] key, byte[] row) {
+        if (RowLog.recordBytes(key, row) <= kind.recordMax) {
+            byte[] cached = peekPrefix(hash, namespace, key, SplitRow.HEAD_MAX_BYTES);
+            if ((cached != null && !SplitRow.isHead(cached)) || values.admits(row.length)) {
+                return row;
+            }
+        }
+        advance(hash); // a reader may be about to replace an equal head with the previous value
+        return SplitRow.head(row);
+    }
+
     /**
-     * Advances the stamp when an uncached key is written or a record is evicted. While a key is cached, no reader adds
-     * a record for it, so writes leave the stamp alone and avoid cache coherence traffic.
+     * Advances the stamp when an uncached key or value is written, or a record is evicted. While a row is cached, no
+     * reader adds a record for it, so writes leave the stamp alone and avoid cache coherence traffic.
      */
     private void advance(int hash) {
         int at = hash & (STAMPS - 1);

@@ -118,6 +118,11 @@ final class CacheRefill {
         }
     }
 
+    /** Whether all keys, values and elements fit into the cache, by RocksDB's estimate of their size. */
+    boolean fitsCompletely() {
+        return fits(Family.META, Family.VALUES, Family.ROWS);
+    }
+
     private boolean fits(Family... families) {
         long bytes = 0;
         for (Family family : families) {

@@ -76,16 +76,39 @@ final class RowReader {
         if (cached != RowCache.MISS && !SplitRow.isHead(cached)) {
             return fromCache(cached);
         }
-        if (metas != null && keys.provesAbsent(hash)) {
-            return null;
-        }
-        return mode.mayWait()
-                ? readComplete(hash, namespace, key, mode)
-                : completeReads.attempt(() -> readComplete(hash, namespace, key, mode));
+        return readMeta(hash, namespace, key, cached != RowCache.MISS, mode);
     }
 
+    /** Reads a meta row of which the cache has nothing, or only the head. */
+    private byte @Nullable [] readMeta(int hash, int namespace, byte[] key, boolean hasHead, ReadOptions mode) {
+        if (metas != null && hasHead) {
+            int stamp = metas.stamp(hash);
+            byte[] row = bufferedValue(hash, namespace, key);
+            if (row != null) {
+                // Not the head that was found: it may be older than the stamp, and be cached again later.
+                metas.fillJoined(hash, namespace, key, SplitRow.head(row), row, stamp);
+                return fromCache(row);
+            }
+        } else if (metas != null && keys.provesAbsent(hash)) {
+            return null;
+        }
+        if (!mode.mayWait()) {
+            return completeReads.attempt(() -> readComplete(hash, namespace, key, mode));
+        }
+        return readComplete(hash, namespace, key, mode);
+    }
+
+    /** Like {@link WriteBuffer#find}, it returns no head whose value row is buffered, because a writer could change it. */
     byte @Nullable [] head(int hash, int namespace, byte[] key, ReadOptions mode) {
-        return find(metas, Family.META, hash, namespace, key, mode);
+        byte[] row = find(metas, Family.META, hash, namespace, key, mode);
+        byte[] complete = row != null && SplitRow.isHead(row) ? bufferedValue(hash, namespace, key) : null;
+        return complete == null ? row : complete;
+    }
+
+    /** Returns the key's value row, which is its current complete row, if that has not been flushed. */
+    private byte @Nullable [] bufferedValue(int hash, int namespace, byte[] key) {
+        byte[] row = buffer.find(Family.VALUES, hash, namespace, key);
+        return row == RowChanges.DELETED ? null : row;
     }
 
     /**

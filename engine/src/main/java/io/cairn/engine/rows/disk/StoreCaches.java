@@ -143,7 +143,8 @@ final class StoreCaches {
 
     /** Does the periodic work that is due: saves the list of hot rows, and rebuilds the key filter. */
     void maintain(long nowMillis) {
-        if (refill != null) {
+        if (refill != null && rows != null) {
+            rows.storeFits(refill.fitsCompletely());
             refill.saveIfDue(nowMillis);
         }
         keysRebuilder.startIfOutdated(database.estimatedRows(Family.META), () -> refill != null && refill.isRunning());

@@ -16,6 +16,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
@@ -47,6 +48,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -60,6 +63,9 @@ final class SplitRowsTest {
     private static final byte[] KEY = bytes("key");
     private static final int[] LENGTHS = {0, 100, SplitRow.INLINE_MAX_BYTES, SplitRow.INLINE_MAX_BYTES + 1, 1000, 65_536
     };
+
+    /** A row cache of this size works like a larger one, but no store fits, so it takes only heads of written values. */
+    private static final int HEADS_ONLY = 1 << 10;
 
     @TempDir
     Path directory;
@@ -78,6 +84,13 @@ final class SplitRowsTest {
         bench.close();
         RocksOptions options = RocksOptions.small().withRowCacheBytes(rowCacheBytes);
         bench = new Workbench(RocksRowStore.open(directory.resolve("rows"), options), Limits.DEFAULT);
+        if (rowCacheBytes == HEADS_ONLY) {
+            RowBatch filler = bench.store.newBatch();
+            filler.put(Family.ROWS, new byte[Long.BYTES], new byte[HEADS_ONLY]);
+            bench.store.write(filler);
+            bench.store.flush();
+            ((DiskStore) bench.store).reclaimDeleted(0, () -> 0);
+        }
     }
 
     private void reopen() {
@@ -115,9 +128,18 @@ final class SplitRowsTest {
 
     @Seeded(runs = 2, longRuns = 100)
     void keepsHeadsAndValueRowsPaired(long seed) {
+        compareWithModel(seed, 2 << 20, 1 << 20, 0);
+    }
+
+    @Seeded(runs = 2, longRuns = 100)
+    void keepsThemPairedIfOnlyHeadsAreCached(long seed) {
+        compareWithModel(seed, HEADS_ONLY);
+    }
+
+    private void compareWithModel(long seed, int... rowCacheBytes) {
         Random random = new Random(seed);
         Map<String, byte[]> model = new TreeMap<>();
-        reopen();
+        reopen(rowCacheBytes[0]);
         for (int round = 0; round < 12; round++) {
             for (int step = 0; step < 60; step++) {
                 change(random, model);
@@ -125,6 +147,9 @@ final class SplitRowsTest {
                 if (random.nextInt(3) == 0) {
                     assertArrayEquals(model.get(name), bench.batch.read(0, bytes(name)), name);
                     bench.commit();
+                    if (random.nextInt(20) == 0) {
+                        bench.store.flush();
+                    }
                 }
             }
             bench.commit();
@@ -134,7 +159,7 @@ final class SplitRowsTest {
                             .toList(),
                     List.copyOf(rows(bench.store, Family.VALUES).keySet()));
             if (random.nextBoolean()) {
-                reopen(random.nextInt(3) << 20);
+                reopen(rowCacheBytes[random.nextInt(rowCacheBytes.length)]);
             }
             if (random.nextInt(4) == 0) {
                 ((DiskStore) bench.store).refillCaches(MetaRow::versionOfElements);
@@ -191,7 +216,7 @@ final class SplitRowsTest {
 
     /** The batch keeps only the head of the first key, but its value row is still in the write buffer. */
     @ParameterizedTest
-    @ValueSource(ints = {0, 2 << 20})
+    @ValueSource(ints = {0, HEADS_ONLY, 2 << 20})
     void changesExpiryOfABufferedValueAfterLoadingAnotherKey(int rowCacheBytes) {
         reopen(rowCacheBytes);
         set(KEY, string(1000, 1, MetaRow.NO_EXPIRY));
@@ -294,6 +319,103 @@ final class SplitRowsTest {
     }
 
     @Test
+    void aStoreThatOutgrowsItsCacheKeepsOnlyHeadsOfWrittenValues() {
+        reopen();
+        DiskStore store = (DiskStore) bench.store;
+        store.reclaimDeleted(0, () -> 0);
+        set(KEY, string(1000, 1, LATER));
+        bench.commit();
+        assertArrayEquals(string(1000, 1, LATER), cached(KEY));
+
+        Random random = new Random(1);
+        for (int i = 0; i < 200; i++) {
+            byte[] value = new byte[20_000];
+            random.nextBytes(value);
+            set(bytes("filler" + i), MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.NO_EXPIRY, value));
+            bench.commit();
+        }
+        store.compact();
+        store.reclaimDeleted(0, () -> 0);
+        set(bytes("later"), string(1000, 2, LATER));
+        bench.commit();
+        assertArrayEquals(SplitRow.head(string(1000, 2, LATER)), cached(bytes("later")));
+    }
+
+    @Test
+    void anEventLoopReadsAndCachesABufferedValueWhoseHeadIsCached() {
+        reopen(HEADS_ONLY);
+        set(KEY, string(1000, 1, LATER));
+        bench.commit();
+        assertTrue(SplitRow.isHead(cached(KEY)));
+        assertEquals(1, readsFromMemory(1));
+        assertArrayEquals(string(1000, 1, LATER), cached(KEY));
+    }
+
+    /**
+     * Runs every sequence of three steps while a reader, which has found the cached head, is about to look up the value
+     * row. The reader must return a row that the key has had meanwhile, and must not leave an outdated one in the cache.
+     */
+    @Test
+    void aReaderOfAValueRowIsOvertakenInEveryWay() {
+        reopen(HEADS_ONLY);
+        int kinds = Step.values().length;
+        int sequences = kinds * kinds * kinds;
+        IntFunction<byte[]> keys = sequence -> bytes("key" + sequence);
+        IntStream.range(0, sequences).forEach(sequence -> set(keys.apply(sequence), string(1000, 0, LATER)));
+        bench.commit();
+        bench.store.flush();
+        for (int sequence = 0; sequence < sequences; sequence++) {
+            List<Step> steps = IntStream.of(sequence / kinds / kinds, sequence / kinds % kinds, sequence % kinds)
+                    .mapToObj(kind -> Step.values()[kind])
+                    .toList();
+            byte[] key = keys.apply(sequence);
+            assertTrue(SplitRow.isHead(cached(key)));
+            List<byte @Nullable []> rows = new ArrayList<>(List.of(string(1000, 0, LATER)));
+            Thread reader = Thread.currentThread();
+            AtomicBoolean isOvertaken = new AtomicBoolean();
+            DiskReads.injectFaults(mode -> {
+                if (Thread.currentThread().equals(reader) && !isOvertaken.getAndSet(true)) {
+                    steps.forEach(step -> rows.add(take(step, key, rows.get(rows.size() - 1), rows.size())));
+                }
+            });
+            try {
+                byte[] read = bench.store.meta(KeyHash.of(0, key), 0, key, ReadOptions.DISK);
+                assertTrue(rows.stream().anyMatch(row -> Arrays.equals(row, read)), steps.toString());
+            } finally {
+                DiskReads.injectFaults(null);
+            }
+            assertArrayEquals(rows.get(steps.size()), bench.batch.read(0, key), steps.toString());
+        }
+    }
+
+    private enum Step {
+        OVERWRITE,
+        TOGGLE_EXPIRY,
+        DELETE,
+        FLUSH
+    }
+
+    /** Takes a step on a key with the given row, and returns its next one. */
+    private byte @Nullable [] take(Step step, byte[] key, byte @Nullable [] row, int content) {
+        byte[] next = row;
+        if (step == Step.FLUSH) {
+            bench.store.flush();
+        } else if (step != Step.TOGGLE_EXPIRY) {
+            next = step == Step.DELETE ? null : string(1000, content, LATER);
+            set(key, next);
+        } else if (row != null) {
+            next = MetaRow.withExpiry(row, MetaRow.expireAtMillis(row) ^ 1);
+            expire(key, MetaRow.expireAtMillis(next));
+        }
+        bench.commit();
+        return next;
+    }
+
+    private byte[] cached(byte[] key) {
+        return Objects.requireNonNull(bench.store.peekPrefix(KeyHash.of(0, key), 0, key, Integer.MAX_VALUE));
+    }
+
+    @Test
     void eventLoopsDoNotSearchForHeadsWhileValuesAreRarelyCached() {
         reopen();
         set(KEY, string(1000, 1, LATER));
@@ -390,7 +512,16 @@ final class SplitRowsTest {
      */
     @Seeded(runs = 1, longRuns = 20)
     void readersSeeMatchingHeadsAndValuesDuringWritesAndFlushes(long seed) throws Exception {
-        reopen();
+        raceReadersWithAWriter(seed, 2 << 20);
+    }
+
+    @Seeded(runs = 1, longRuns = 20)
+    void readersSeeMatchingValuesIfOnlyHeadsAreCached(long seed) throws Exception {
+        raceReadersWithAWriter(seed, HEADS_ONLY);
+    }
+
+    private void raceReadersWithAWriter(long seed, int rowCacheBytes) throws Exception {
+        reopen(rowCacheBytes);
         int keys = 100;
         AtomicLongArray committed = new AtomicLongArray(keys);
         AtomicBoolean isOver = new AtomicBoolean();

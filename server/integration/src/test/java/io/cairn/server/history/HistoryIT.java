@@ -74,7 +74,10 @@ final class HistoryIT {
         Random random = new Random(seed);
         List<String> directives = new ArrayList<>(SlowReads.TINY_CACHES);
         directives.addAll(List.of("--engine", engine, "--io-threads", "" + loops));
-        directives.addAll(List.of("--rocksdb-row-cache-bytes", random.nextBoolean() ? "1" : "1mb"));
+        // No row cache, one that the store exceeds and that takes only heads of written values, or one in which it
+        // fits.
+        List<String> rowCaches = List.of("1", "1kb", "1kb", "1mb");
+        directives.addAll(List.of("--rocksdb-row-cache-bytes", rowCaches.get(random.nextInt(rowCaches.size()))));
         Faults faults = new Faults();
         try (SlowReads slow = new SlowReads(seed);
                 RunningServer primary = RunningServer.start(faults.clock(), faults, directives.toArray(String[]::new));
