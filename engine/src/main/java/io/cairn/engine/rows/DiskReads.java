@@ -167,9 +167,14 @@ public final class DiskReads {
         return (int) Math.max(MIN_CONCURRENCY, Math.min(MAX_CONCURRENCY, wanted));
     }
 
-    /** Whether reads are waiting for a disk that is as slow as a network volume, and probably has a capped throughput. */
+    /** Whether the disk is as slow as a network volume, and therefore probably has a capped throughput. */
+    public boolean isSlow() {
+        return quartileNanos >= SLOW_NANOS;
+    }
+
+    /** Whether reads are waiting for such a disk. */
     public boolean isSlowAndBusy() {
-        return quartileNanos >= SLOW_NANOS && inFlight.sum() > 0;
+        return isSlow() && inFlight.sum() > 0;
     }
 
     /** Returns the measure of reads that hang or fail. */

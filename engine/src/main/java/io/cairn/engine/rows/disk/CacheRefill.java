@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides what {@link CacheWarmer} reads after the store is opened. If all data fits into the row cache, that is
  * everything. Otherwise it is first the rows that were hot before, of which this class keeps a hint in the file
- * {@code HOT_ROWS}. Column families are scanned in several key ranges at once.
+ * {@code HOT_ROWS}. Column families are scanned in several key ranges at once. While a short refill loads all data,
+ * {@link MissThrottle} leaves it the CPUs.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -43,11 +44,17 @@ final class CacheRefill {
     /** What a cached row needs beyond its size on disk. */
     private static final int ROW_OVERHEAD_BYTES = 48;
 
+    /** A refill is short, which means a few seconds, up to this many stored rows and bytes, including outdated ones. */
+    private static final long SHORT_ROWS = 10_000_000;
+
+    private static final long SHORT_BYTES = 2L << 30;
+
     private final RocksDatabase database;
     private final CachedRows cache;
     private final KeyFilter filter;
     private final Lock writing;
     private final Supplier<CacheWarmer> warmers;
+    private final MissThrottle misses;
     private final Path hint;
     private volatile @Nullable Thread thread;
     private long lastSaveMillis = Long.MIN_VALUE;
@@ -59,7 +66,9 @@ final class CacheRefill {
             CachedRows cache,
             KeyFilter filter,
             Lock writing,
-            Supplier<CacheWarmer> warmers) {
+            Supplier<CacheWarmer> warmers,
+            MissThrottle misses) {
+        this.misses = misses;
         this.database = database;
         this.hint = directory.resolve("HOT_ROWS");
         this.cache = cache;
@@ -92,13 +101,23 @@ final class CacheRefill {
     }
 
     private void run(ToLongFunction<byte[]> versionOfElements) {
+        try {
+            load(versionOfElements);
+        } finally {
+            misses.end();
+        }
+    }
+
+    private void load(ToLongFunction<byte[]> versionOfElements) {
         CacheWarmer warmer = warmers.get();
         RowCache keys = cache.of(RowCache.Kind.METAS);
         boolean hasAllKeys = false;
         try {
             cache.takeFreeMemory();
-            if (!fits(Family.META, Family.VALUES, Family.ROWS)) {
+            if (!fitsCompletely()) {
                 warmHotRows(warmer);
+            } else if (isShort()) {
+                misses.begin();
             }
             boolean withValues = fits(Family.META, Family.VALUES);
             hasAllKeys = fits(Family.META)
@@ -116,6 +135,11 @@ final class CacheRefill {
         if (fits(Family.ROWS)) {
             warmer.elements(cache.of(RowCache.Kind.ELEMENTS));
         }
+    }
+
+    private boolean isShort() {
+        return database.estimatedRows(Family.META) + database.estimatedRows(Family.ROWS) <= SHORT_ROWS
+                && database.fileBytes() <= SHORT_BYTES;
     }
 
     /** Whether all keys, values and elements fit into the cache, by RocksDB's estimate of their size. */
@@ -191,7 +215,7 @@ final class CacheRefill {
 
     /** Saves the hint if a start would use it. A node that is idle or still warming up keeps its earlier one. */
     synchronized void save() {
-        if (isRunning() || database.isClosed() || fits(Family.META, Family.VALUES, Family.ROWS)) {
+        if (isRunning() || database.isClosed() || fitsCompletely()) {
             return;
         }
         HotRows hot = cache.hotRows();

@@ -52,6 +52,7 @@ final class StoreCaches {
     private final CommitListener[] listeners;
 
     private final KeyFilterRebuilder keysRebuilder;
+    private final MissThrottle misses;
     private final @Nullable CacheRefill refill;
 
     /** @param writing the lock that every commit holds */
@@ -79,7 +80,8 @@ final class StoreCaches {
                 writing,
                 new WarmupPace(database));
         this.keysRebuilder = new KeyFilterRebuilder(keys, writing, warmers);
-        this.refill = rows == null ? null : new CacheRefill(database, directory, rows, keys, writing, warmers);
+        this.misses = new MissThrottle(database.reads()::isSlow);
+        this.refill = rows == null ? null : new CacheRefill(database, directory, rows, keys, writing, warmers, misses);
         this.listeners = Stream.of(randomKeys, keys, metas, elements, nodes, ranges)
                 .filter(Objects::nonNull)
                 .toArray(CommitListener[]::new);
@@ -112,6 +114,10 @@ final class StoreCaches {
         return keys;
     }
 
+    MissThrottle misses() {
+        return misses;
+    }
+
     RandomKeys randomKeys() {
         return randomKeys;
     }
@@ -141,7 +147,7 @@ final class StoreCaches {
         }
     }
 
-    /** Does the periodic work that is due: saves the list of hot rows, and rebuilds the key filter. */
+    /** Does the periodic work: compares the store's size with the cache, saves the hot rows, rebuilds the key filter. */
     void maintain(long nowMillis) {
         if (refill != null && rows != null) {
             rows.storeFits(refill.fitsCompletely());

@@ -1,0 +1,83 @@
+package io.cairn.engine.rows.disk;
+
+import io.cairn.platform.time.Stopwatch;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/**
+ * Limits the rate of cache misses during a short {@link CacheRefill}. A lookup in RocksDB costs many times as much CPU
+ * time as a scanned row, and reads what the scan is about to read, so a busy server reaches its normal throughput sooner
+ * if misses wait. The first ones do not, so that a few clients get their replies at once.
+ *
+ * <p>Life cycle: {@link #begin} at most once, then {@link #end}. The limit also ends by itself after five seconds.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class MissThrottle {
+    /** The number of misses that may arrive at once without waiting. */
+    static final int BURST = 1000;
+
+    /** The interval between further misses. */
+    static final long NANOS_PER_MISS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final LongSupplier clock;
+    private final BooleanSupplier isDiskSlow;
+    private final CountDownLatch ended = new CountDownLatch(1);
+    private volatile boolean isLimiting;
+
+    // Guarded by this.
+    private long deadlineNanos;
+    private long nextNanos; // when the next miss may proceed
+
+    /** @param isDiskSlow whether misses wait for the disk rather than for a CPU, in which case they are not limited */
+    MissThrottle(BooleanSupplier isDiskSlow) {
+        this(Stopwatch::nanos, isDiskSlow);
+    }
+
+    MissThrottle(LongSupplier clock, BooleanSupplier isDiskSlow) {
+        this.clock = clock;
+        this.isDiskSlow = isDiskSlow;
+    }
+
+    synchronized void begin() {
+        long now = clock.getAsLong();
+        deadlineNanos = now + MAX_NANOS;
+        nextNanos = now - BURST * NANOS_PER_MISS;
+        isLimiting = true;
+    }
+
+    /** Lifts the limit, and wakes the threads that wait. */
+    void end() {
+        isLimiting = false;
+        ended.countDown();
+    }
+
+    /** Waits until a miss may read from RocksDB. An interrupt ends the wait. */
+    void await() {
+        if (isLimiting) {
+            try {
+                boolean unused = ended.await(reserve(), TimeUnit.NANOSECONDS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** Counts a miss, and returns how many nanoseconds it has to wait. */
+    synchronized long reserve() {
+        long now = clock.getAsLong();
+        if (now - deadlineNanos >= 0 || isDiskSlow.getAsBoolean()) {
+            end();
+        }
+        if (!isLimiting) {
+            return 0;
+        }
+        long waitNanos = Math.max(nextNanos - now, -BURST * NANOS_PER_MISS) + NANOS_PER_MISS;
+        nextNanos = now + waitNanos;
+        return Math.max(0, Math.min(waitNanos, deadlineNanos - now));
+    }
+}
