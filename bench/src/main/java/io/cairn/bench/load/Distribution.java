@@ -22,7 +22,7 @@ public enum Distribution {
     }
 
     /** Creates a chooser for a key set that may grow. */
-    Chooser over(long keys, SplittableRandom random) {
+    public Chooser over(long keys, SplittableRandom random) {
         if (this == UNIFORM) {
             return count -> random.nextLong(count);
         }
@@ -35,7 +35,8 @@ public enum Distribution {
 
     /** Chooses a number from 0 (inclusive) to a count (exclusive). */
     @FunctionalInterface
-    interface Chooser {
+    public interface Chooser {
+        /** Returns the next number. */
         long next(long count);
     }
 

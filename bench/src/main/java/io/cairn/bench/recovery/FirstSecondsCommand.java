@@ -6,6 +6,7 @@ import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.Signal;
 import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
@@ -15,10 +16,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
+import redis.clients.jedis.Jedis;
 
 /**
  * {@code cairn-bench first-seconds}: the throughput right after a crash and restart, relative to before.
@@ -39,6 +43,9 @@ public final class FirstSecondsCommand implements Callable<Integer> {
     @Option(names = "--server", defaultValue = "cairn", description = "cairn or redis. Default: ${DEFAULT-VALUE}")
     private String server = "cairn";
 
+    @Option(names = "--baseline", paramLabel = "CHECKOUT", description = "Also measure another checkout of Cairn.")
+    private @Nullable Path baseline;
+
     @Option(
             names = "--workloads",
             split = ",",
@@ -57,33 +64,49 @@ public final class FirstSecondsCommand implements Callable<Integer> {
 
     private final ProgressOutput progress = ProgressOutput.standard();
 
-    /** Runs the workloads in sequence. */
+    /** One second of a workload. */
+    private record Second(double seconds, long requests, long cpuNanos) {
+        static Second sum(List<Second> all) {
+            return new Second(
+                    all.stream().mapToDouble(Second::seconds).sum(),
+                    all.stream().mapToLong(Second::requests).sum(),
+                    all.stream().mapToLong(Second::cpuNanos).sum());
+        }
+
+        double perSecond() {
+            return requests / seconds;
+        }
+
+        String rateAndCpuTime() {
+            return text("%,.0f/s, %.1f µs", perSecond(), cpuNanos / 1e3 / requests);
+        }
+    }
+
+    /** Runs the workloads in sequence. The servers take turns, and each is suspended while the other is measured. */
     @Override
     public Integer call() throws IOException, InterruptedException {
         ResultTable table = new ResultTable(
-                "Throughput after the restart, relative to before the kill",
+                "Throughput and CPU time per request, before the kill and after the restart",
                 "workload",
-                "before, requests/s",
-                "all",
+                "server",
+                "before",
+                "start, ms",
+                "first GET, ms",
+                "after",
+                "relative",
                 "each second");
-        try (Scratch scratch = Scratch.create();
-                ServerProcess process = Kind.of(server).server(scratch.directory(server), "--appendonly", "yes")) {
-            process.start();
-            new KeyLoader(100, 1).load("127.0.0.1", process.port(), 0, keys);
-            for (String workload : workloads) {
-                progress.status(workload);
-                List<Double> warm = requests(process, workload);
-                double before = mean(warm.subList(seconds / 2, seconds));
-                process.kill();
-                process.start();
-                List<Double> after = requests(process, workload);
-                StringBuilder each = new StringBuilder();
-                after.forEach(rate -> each.append(text("%.2f ", rate / before)));
-                table.row(
-                        workload.toUpperCase(Locale.ROOT),
-                        text("%,.0f", before),
-                        text("%.2f", mean(after) / before),
-                        each.toString().strip());
+        List<ServerProcess> servers = new ArrayList<>();
+        try (Scratch scratch = Scratch.create()) {
+            try {
+                servers.add(Kind.of(server).server(scratch.directory(server), "--appendonly", "yes"));
+                if (baseline != null) {
+                    Path directory = scratch.directory("baseline");
+                    servers.add(ServerProcess.cairn(
+                            "baseline", baseline, directory, ServerProcess.freePort(), "--appendonly", "yes"));
+                }
+                measureAll(servers, table);
+            } finally {
+                servers.forEach(ServerProcess::kill);
             }
         }
         new Report("Cairn: the first seconds after a restart")
@@ -93,27 +116,66 @@ public final class FirstSecondsCommand implements Callable<Integer> {
         return 0;
     }
 
-    private static double mean(List<Double> rates) {
-        return rates.stream().mapToDouble(Double::doubleValue).average().orElseThrow();
+    private void measureAll(List<ServerProcess> servers, ResultTable table) throws IOException, InterruptedException {
+        for (ServerProcess process : servers) {
+            process.start();
+            new KeyLoader(100, 1).load("127.0.0.1", process.port(), 0, keys);
+            Signal.STOP.send(process);
+        }
+        for (String workload : workloads) {
+            progress.status(workload);
+            for (ServerProcess process : servers) {
+                Signal.CONTINUE.send(process);
+                measure(process, workload, table);
+                Signal.STOP.send(process);
+            }
+        }
     }
 
-    /** Returns the request rate in each second. */
-    private List<Double> requests(ServerProcess process, String workload) throws IOException, InterruptedException {
+    private void measure(ServerProcess process, String workload, ResultTable table)
+            throws IOException, InterruptedException {
+        Second before = Second.sum(requests(process, workload).subList(seconds / 2, seconds));
+        process.kill();
+        long startMillis = process.start();
+        long askedNanos = System.nanoTime();
+        try (Jedis client = process.client()) {
+            client.get(KeyLoader.name("key:", keys / 3));
+        }
+        double firstMillis = (System.nanoTime() - askedNanos) / 1e6;
+        List<Second> after = requests(process, workload);
+        table.row(
+                workload.toUpperCase(Locale.ROOT),
+                process.name(),
+                before.rateAndCpuTime(),
+                text("%,d", startMillis),
+                text("%,.0f", firstMillis),
+                Second.sum(after).rateAndCpuTime(),
+                text("%.2f", Second.sum(after).perSecond() / before.perSecond()),
+                after.stream()
+                        .map(second -> text("%.2f", second.perSecond() / before.perSecond()))
+                        .collect(Collectors.joining(" ")));
+    }
+
+    /** Runs a workload, and returns each of its seconds. */
+    private List<Second> requests(ServerProcess process, String workload) throws IOException, InterruptedException {
         Process load = new RedisBenchmark(Integer.MAX_VALUE, 50, keys, 100)
                 .start("127.0.0.1", process.port(), workload, PIPELINE);
         try {
-            List<Double> rates = new ArrayList<>();
+            List<Second> all = new ArrayList<>();
             long count = count(process);
+            long cpuNanos = process.cpuNanos();
             long nanos = System.nanoTime();
             for (int second = 1; second <= seconds; second++) {
                 Thread.sleep(1000);
                 long nextCount = count(process);
+                long nextCpuNanos = process.cpuNanos();
                 long nextNanos = System.nanoTime();
-                rates.add((nextCount - count) * 1e9 / (nextNanos - nanos));
+                all.add(new Second((nextNanos - nanos) / 1e9, nextCount - count, nextCpuNanos - cpuNanos));
                 count = nextCount;
+                cpuNanos = nextCpuNanos;
                 nanos = nextNanos;
             }
-            return rates;
+            return all;
         } finally {
             load.destroyForcibly().waitFor();
         }

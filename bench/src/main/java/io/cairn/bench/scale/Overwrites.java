@@ -1,5 +1,6 @@
 package io.cairn.bench.scale;
 
+import io.cairn.bench.load.Distribution;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.process.Usage;
 import java.io.IOException;
@@ -23,7 +24,8 @@ record Overwrites(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.
     private static final long MEGABYTES = 768;
 
     /**
-     * Overwrites at full speed, and then mixes reads and writes at the maximum rate and at half of it.
+     * Overwrites at full speed, and then mixes reads and writes: without pipelines at the maximum rate and at half of it,
+     * and with pipelines for each distribution of the keys.
      *
      * @param isTimed whether one period of {@code --write-seconds} replaces the {@code steadyPeriods}
      */
@@ -107,9 +109,7 @@ record Overwrites(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.
     }
 
     private void mixed(Node node) throws IOException {
-        Traffic.Generator gets = strings.gets();
-        Traffic.Generator sets = strings.overwrites();
-        Traffic.Generator mix = (sequence, random) -> (random.nextBoolean() ? gets : sets).command(sequence, random);
+        Traffic.Generator mix = mix(Distribution.UNIFORM);
         int seconds = testbed.options().seconds;
         Measurement max = node.measure(new Node.Clients(clients.connections(), 1), seconds, mix);
         testbed.print("GET and SET, P=1", max);
@@ -121,5 +121,21 @@ record Overwrites(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.
                 half.millis(99) / half.millis(50),
                 half.millis(50),
                 half);
+        testbed.print("GET and SET, uniform", node.measure(clients, seconds, mix));
+        Traffic.Generator skewed = mix(Distribution.ZIPFIAN);
+        testbed.warmUp(node, clients, skewed);
+        testbed.print("GET and SET, Zipf", node.measure(clients, seconds, skewed));
+    }
+
+    /** Generates half GETs and half SETs. */
+    private Traffic.Generator mix(Distribution distribution) {
+        Names keys = strings.keys();
+        Distribution.Chooser chooser = distribution.over(keys.count(), new SplittableRandom());
+        return (sequence, random) -> {
+            byte[] key = keys.at(chooser.next(keys.count()));
+            return random.nextBoolean()
+                    ? Traffic.command("GET", key)
+                    : Traffic.command("SET", key, strings.value().next(random));
+        };
     }
 }

@@ -143,7 +143,7 @@ class RunnerIT {
     void measuresOverwritesAfterALoadWithSet() {
         String printed = print("scale --servers cairn --memory 0 --parts overwrites --overwritten-keys 2000"
                 + " --write-seconds 1 --clients 3 --seconds 1");
-        assertTrue(printed.matches("(?s).*warm-up 2.*period of 1 s.*steady state[^\\n]* B written.*"), printed);
+        assertTrue(printed.matches("(?s).*warm-up 2.*period of 1 s.*steady state[^\\n]* B written.*Zipf.*"), printed);
     }
 
     @Test
