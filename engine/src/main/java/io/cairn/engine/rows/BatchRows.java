@@ -25,6 +25,7 @@ public final class BatchRows implements RowBatch {
     private final List<Long> ended = new ArrayList<>(0);
     private final RowChanges[] changes = new RowChanges[FAMILIES.length];
     private long bytes;
+    private boolean awaitsRowCache;
 
     /** Creates a batch without a size limit that keeps values in META. */
     public BatchRows() {
@@ -133,6 +134,16 @@ public final class BatchRows implements RowBatch {
     /** Whether long meta rows are to be stored as a head and a value row. */
     public boolean splitsRows() {
         return splitsRows;
+    }
+
+    /** Whether the store has written this batch, but has not updated its row cache yet. */
+    public boolean awaitsRowCache() {
+        return awaitsRowCache;
+    }
+
+    /** Sets {@link #awaitsRowCache()}. */
+    public void awaitsRowCache(boolean awaits) {
+        awaitsRowCache = awaits;
     }
 
     /** The changes to one column family. */

@@ -14,6 +14,22 @@ public interface DiskStore extends RowStore {
     /** The threads that prefetch rows. */
     ReadPool readPool();
 
+    /** Loads what a write of this batch will touch into the CPU caches. This is only a hint, and takes no lock. */
+    void prefetch(RowBatch batch);
+
+    /**
+     * Like {@link #write}, but leaves the row cache to {@link #updateRowCache}, which the same thread must call next. Other
+     * batches can be written meanwhile. Until then a read of one of this batch's rows may return the old or the new one,
+     * and the caller must keep other writers from these rows.
+     */
+    void writeExceptRowCache(RowBatch batch);
+
+    /** Completes {@link #writeExceptRowCache}. It does nothing if that has failed or was not called. */
+    void updateRowCache(RowBatch batch);
+
+    /** Waits until the row cache has all batches that have been written. */
+    void awaitRowCache();
+
     /** A counter that grows whenever a flush advances, even if writers still have to wait. */
     long flushSteps();
 

@@ -173,7 +173,7 @@ final class BatchCommit implements Commit {
 
     @Override
     public void begins() {
-        context.publishing = owner;
+        context.publications.begin(owner);
         IndexHooks.Listener indexes = context.indexes().listener();
         if (indexes != null) {
             AppliedState state = context.keyspace().state();
@@ -183,12 +183,16 @@ final class BatchCommit implements Commit {
     }
 
     @Override
-    public void ends() {
+    public void written() {
         metas.notifyChanges(context.watches());
         ChangeListener elsewhere = serves ? ChangeListener.NONE : context.changes();
         metas.notifyChanges(elsewhere);
         layout.notifyChanges(elsewhere);
-        context.publishing = 0;
+    }
+
+    @Override
+    public void ends() {
+        context.publications.end(owner);
     }
 
     @Override

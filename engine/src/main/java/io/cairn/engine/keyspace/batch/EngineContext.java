@@ -70,8 +70,7 @@ public final class EngineContext {
     private volatile ChangeListener changes = ChangeListener.NONE;
     private volatile Consumer<Keyspace> onReplacement = keyspace -> {};
 
-    /** Owner id of the batch whose rows are being published; 0 for none. */
-    volatile int publishing;
+    final Publications publications = new Publications();
 
     /** Creates a context without a step observer. */
     public EngineContext(Clock clock) {

@@ -200,15 +200,8 @@ final class HeldStripes {
     }
 
     /** Waits while the batch that owns the hash's stripe publishes its commit. */
-    @SuppressWarnings("ThreadPriorityCheck") // the owner only needs the CPU to finish its commit
     void awaitPublication(int hash) {
-        int other = context.publishing;
-        if (other != 0 && other != owner) {
-            int stripe = Stripes.of(hash);
-            while (context.publishing == other && stripes.owner(stripe) == other) {
-                Thread.yield();
-            }
-        }
+        context.publications.await(stripes, Stripes.of(hash), owner);
     }
 
     void release() {

@@ -55,12 +55,15 @@ public interface Commit {
     /** Records the writes for {@code CommittedOffset}, and then applies them to databases and key counts. */
     void count(AppliedState state);
 
-    /** Blocks readers of the batch's keys while its rows are written. */
+    /** Blocks readers of the batch's keys until {@link #ends}. */
     void begins();
 
-    /** Called once the rows are written or have failed. Unblocks readers and notifies watchers. */
-    void ends();
+    /** Called once the rows are written or have failed. Notifies watchers. */
+    void written();
 
     /** Notifies subscribers that the batch has committed at WAL offset {@code offset}. */
     void committed(long offset);
+
+    /** Unblocks readers. It is called last and in any case, and is the only step outside the commit lock. */
+    void ends();
 }

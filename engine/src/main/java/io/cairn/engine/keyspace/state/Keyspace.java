@@ -32,9 +32,11 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>The batch serializes its rows into a write batch, without a lock.
  *   <li>Under the commit lock, one record is appended to the WAL, the applied state advances, the rows and the state
- *       are written atomically, and watchers are notified. The batch then releases its stripes.
- *   <li>The caller replies. Under {@code appendfsync always} the server's {@code ReplyGate} first waits until the WAL
- *       is durable up to the end of the batch.
+ *       are written atomically, and watchers are notified.
+ *   <li>After the commit lock is released, the row cache is updated. The batch still holds its stripes, which exclude
+ *       other writers of its keys, and readers of those keys have waited since before the first row was written.
+ *   <li>The batch releases its stripes, and the caller replies. Under {@code appendfsync always} the server's
+ *       {@code ReplyGate} first waits until the WAL is durable up to the end of the batch.
  * </ol>
  *
  * <p>The first failure after the append is latched in the {@link WriteStatus}: this keyspace accepts no more writes,
@@ -47,6 +49,8 @@ public final class Keyspace implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Keyspace.class);
 
     private final RowStore store;
+    private final @Nullable DiskStore disk; // the same store, if it is on disk
+    private final Consumer<RowBatch> commitWriter;
     private final @Nullable ReadPool readPool;
     private final CommitLog wal;
     private final AppliedState state;
@@ -77,9 +81,10 @@ public final class Keyspace implements AutoCloseable {
             ReentrantLock commitLock) {
         this.liveSize = liveSize;
         this.store = store;
+        this.disk = store instanceof DiskStore onDisk ? onDisk : null;
         if (wal instanceof Wal enabled) {
             this.wal = enabled;
-            if (store instanceof DiskStore disk) {
+            if (disk != null) {
                 disk.beforeFlush(() -> sync(enabled));
             }
         } else {
@@ -93,7 +98,8 @@ public final class Keyspace implements AutoCloseable {
         this.stateRows = new StateRows(store, state, versions, status);
         this.ids = new ReplicationIds(store, this.wal, state, stateRows, status, commitLock);
         this.earlyVersions = new EarlyVersions(store, versions, stateRows, status, commitLock);
-        this.readPool = store instanceof DiskStore disk ? disk.readPool() : null;
+        this.commitWriter = disk == null ? store::write : disk::writeExceptRowCache;
+        this.readPool = disk == null ? null : disk.readPool();
     }
 
     /** Syncs the WAL before a flush. Otherwise a power failure could leave the rows ahead of it and force a new WAL. */
@@ -192,7 +198,7 @@ public final class Keyspace implements AutoCloseable {
 
     /** The rows, for a caller that knows that they are on disk. */
     public DiskStore diskStore() {
-        if (store instanceof DiskStore disk) {
+        if (disk != null) {
             return disk;
         }
         throw new IllegalStateException("the in-memory store has no files");
@@ -205,7 +211,7 @@ public final class Keyspace implements AutoCloseable {
 
     /** The corrupt files of the store; none if the rows are in memory. */
     public Corruption corruption() {
-        return store instanceof DiskStore disk ? disk.corruption() : new Corruption();
+        return disk != null ? disk.corruption() : new Corruption();
     }
 
     /** The size of the live data, or null if it is not tracked. */
@@ -220,7 +226,7 @@ public final class Keyspace implements AutoCloseable {
 
     /** Starts warming the store's caches in the background. */
     public void refillCaches() {
-        if (store instanceof DiskStore disk) {
+        if (disk != null) {
             disk.refillCaches(MetaRow::versionOfElements);
         }
     }
@@ -315,10 +321,8 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /** Waits until a commit that is in progress has published all its rows. */
-    @SuppressWarnings("LockNotBeforeTry") // The lock only serves as a barrier.
     public void awaitCommit() {
-        commitLock.lock();
-        commitLock.unlock();
+        runBetweenCommits(() -> {});
     }
 
     /** Writes rows that correspond to no command, as in garbage collection. The applied offset is unchanged. */
@@ -336,42 +340,38 @@ public final class Keyspace implements AutoCloseable {
 
     /** Commits a batch; see the class comment. */
     public void commit(Commit commit) {
-        commitLock.lock();
         try {
-            status.requireWritable();
-            commit.steps().at(Step.BEFORE_APPEND);
-            try {
-                store.requireSpace();
-                append(commit);
-            } catch (StorageException e) {
-                status.refused(e);
-                if (commit.isPrimary()) {
-                    appender.failed();
-                }
-                throw e;
+            if (disk != null) {
+                disk.prefetch(commit.rows());
             }
-            status.accepted();
+            commitLock.lock();
             try {
-                publish(commit);
-            } catch (RuntimeException | Error e) {
-                // The WAL has changes that the rows lack, so nothing more may be written, whatever the cause.
-                StorageException known = status.isLatched() && e instanceof StorageException latched
-                        ? latched
-                        : status.latch("commit failed", e);
-                throw wal.isEnabled() && commit.log().size() > 0 ? new OutcomeUnknownException(known) : known;
+                log(commit);
+                afterAppend(commit, this::write);
+            } finally {
+                commitLock.unlock();
             }
+            afterAppend(commit, Keyspace::beforeCacheUpdate);
         } finally {
-            if (commit.replayedTo() >= 0) {
-                replayingFrom = Long.MAX_VALUE;
+            try {
+                afterAppend(commit, this::updateRowCache); // also after a failure, if the store has the rows
+            } finally {
+                if (commit.replayedTo() >= 0) {
+                    replayingFrom = Long.MAX_VALUE;
+                }
+                commit.ends();
             }
-            commitLock.unlock();
         }
+        afterAppend(commit, published -> published.steps().at(Step.AFTER_PUBLISH));
     }
 
     /** Runs {@code work}, which must be quick, while no commit is in progress. */
     public <T> T betweenCommits(Supplier<T> work) {
         commitLock.lock();
         try {
+            if (disk != null) {
+                disk.awaitRowCache();
+            }
             return work.get();
         } finally {
             commitLock.unlock();
@@ -380,28 +380,65 @@ public final class Keyspace implements AutoCloseable {
 
     /** Runs {@code work}, which must be quick, while no commit is in progress. */
     public void runBetweenCommits(Runnable work) {
-        commitLock.lock();
-        try {
+        betweenCommits(() -> {
             work.run();
-        } finally {
-            commitLock.unlock();
+            return true;
+        });
+    }
+
+    /** Appends a commit to the WAL, or refuses it without any effect. */
+    private void log(Commit commit) {
+        status.requireWritable();
+        commit.steps().at(Step.BEFORE_APPEND);
+        try {
+            store.requireSpace();
+            append(commit);
+        } catch (StorageException e) {
+            status.refused(e);
+            if (commit.isPrimary()) {
+                appender.failed();
+            }
+            throw e;
+        }
+        status.accepted();
+    }
+
+    /** Runs a step of a commit that the WAL has. If it fails, the rows may lack changes, so nothing more is written. */
+    private void afterAppend(Commit commit, Consumer<Commit> step) {
+        try {
+            step.accept(commit);
+        } catch (RuntimeException | Error e) {
+            StorageException known = status.isLatched() && e instanceof StorageException latched
+                    ? latched
+                    : status.latch("commit failed", e);
+            throw wal.isEnabled() && commit.log().size() > 0 ? new OutcomeUnknownException(known) : known;
         }
     }
 
-    private void publish(Commit commit) {
+    private void write(Commit commit) {
         StepObserver steps = commit.steps();
         steps.at(Step.BEFORE_ROWS);
         commit.count(state);
         state.uses(commit.log().newestType());
         commit.begins();
         try {
-            stateRows.write(commit.rows());
+            stateRows.write(commit.rows(), commitWriter);
             steps.at(Step.BEFORE_PUBLISH);
         } finally {
-            commit.ends();
+            commit.written();
         }
         commit.committed(state.offset());
-        steps.at(Step.AFTER_PUBLISH);
+    }
+
+    private static void beforeCacheUpdate(Commit commit) {
+        commit.steps().at(Step.BEFORE_CACHE_UPDATE);
+        commit.steps().mayBeOvertaken();
+    }
+
+    private void updateRowCache(Commit commit) {
+        if (disk != null) {
+            disk.updateRowCache(commit.rows());
+        }
     }
 
     private void append(Commit commit) {

@@ -7,6 +7,7 @@ import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +60,11 @@ public final class StateRows {
 
     /** Writes a batch and the current state atomically. A failure stops all writes. */
     void write(RowBatch rowBatch) {
+        write(rowBatch, store::write);
+    }
+
+    /** Like {@link #write(RowBatch)}, with the given method of the store. */
+    void write(RowBatch rowBatch, Consumer<RowBatch> writer) {
         if (status.isLatched()) { // the applied offset may include a commit that the rows lack
             throw new StorageException(String.valueOf(status.failure()));
         }
@@ -69,7 +75,7 @@ public final class StateRows {
         rowBatch.put(Family.SYSTEM, AppliedState.APPLIED_KEY, state.encodeApplied());
         state.writeCounts(rowBatch);
         try {
-            store.write(rowBatch);
+            writer.accept(rowBatch);
             state.layoutWritten();
         } catch (StorageException e) {
             throw status.latch("row store failed", e);

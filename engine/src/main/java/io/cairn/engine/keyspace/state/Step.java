@@ -12,6 +12,8 @@ public enum Step {
     BEFORE_ROWS,
     /** The WAL and the store have the batch, but it has not been published. */
     BEFORE_PUBLISH,
+    /** The commit lock has been released, but the row cache lacks the batch, and readers of its keys still wait. */
+    BEFORE_CACHE_UPDATE,
     /** The batch is committed, but no reply has been sent. */
     AFTER_PUBLISH,
     /** The link is about to apply a record itself. If the observer throws, the applier thread gets the record. */

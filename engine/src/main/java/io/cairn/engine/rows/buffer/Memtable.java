@@ -53,6 +53,15 @@ public final class Memtable {
         return lastFrame;
     }
 
+    /** See {@link Table#touch}. Any thread may call this. */
+    int touch(BatchRows batch) {
+        int seen = 0;
+        for (Table table : tables) {
+            seen += table.touch(batch.of(table.family()));
+        }
+        return seen;
+    }
+
     void add(BatchRows batch, Table.LongRows inMeta) {
         // Value rows come first, so that a reader never finds a new head together with an old value.
         table(Family.VALUES).put(batch.of(Family.VALUES), Table.LongRows.COMPLETE);

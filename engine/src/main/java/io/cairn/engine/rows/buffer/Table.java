@@ -77,7 +77,6 @@ public final class Table {
     private long bytes;
     private int deletions;
     private int newEntries; // entries whose keys have no row in an older layer
-    private int unused; // keeps the prefetching from being optimized away
 
     /** Creates an empty table sized for about {@code keys} keys. */
     public Table(Family family, Records records, int keys) {
@@ -141,16 +140,6 @@ public final class Table {
 
     /** Puts the changes of a batch. */
     void put(RowChanges changes, LongRows longRows) {
-        int[] table = slots;
-        for (int i = 0; i < changes.size() && table.length > 0; i++) {
-            unused += table[changes.hash(i) & table.length - 1]; // prefetch, so that the cache misses overlap
-        }
-        for (int i = 0; i < changes.size() && table.length > 0; i++) {
-            int slot = table[changes.hash(i) & table.length - 1];
-            if (slot != 0 && ((slot ^ changes.hash(i)) & -table.length) == 0) {
-                unused += records.touch(addresses[(slot & table.length - 1) - 1], 1);
-            }
-        }
         for (int i = 0; i < changes.size(); i++) {
             byte[] row = changes.row(i);
             if (longRows != LongRows.COMPLETE && SplitRow.isLong(row)) {
@@ -250,6 +239,32 @@ public final class Table {
     }
 
     // ---- readers
+
+    /**
+     * Prefetches the slots and records that putting these changes reads, so that the cache misses overlap. The result is
+     * meaningless.
+     */
+    int touch(RowChanges changes) {
+        int[] table = slots;
+        if (changes.isEmpty() || table.length == 0 || !records.enter()) {
+            return 0;
+        }
+        try {
+            int seen = 0;
+            for (int i = 0; i < changes.size(); i++) {
+                seen += table[changes.hash(i) & table.length - 1];
+            }
+            for (int i = 0; i < changes.size(); i++) {
+                int slot = (int) INTS.getAcquire(table, changes.hash(i) & table.length - 1);
+                if (slot != 0 && ((slot ^ changes.hash(i)) & -table.length) == 0) {
+                    seen += records.touch((int) INTS.getAcquire(addresses, (slot & table.length - 1) - 1), 1);
+                }
+            }
+            return seen;
+        } finally {
+            records.leave();
+        }
+    }
 
     private boolean hasKey(int address, int namespace, byte[] key) {
         return family.hasNamespace()

@@ -114,6 +114,7 @@ public final class WriteBuffer {
     private volatile @Nullable StorageException failure;
     private volatile @Nullable StoreFullException fullDisk; // why the frozen memtable cannot be flushed
     private volatile boolean closed;
+    private int unused; // keeps the prefetching from being optimized away
     private long lastFrame; // guarded by adding
     private long unsealedChanges; // guarded by adding
     private int outOfMemoryFailures; // consecutive out-of-memory failures, which may be temporary; guarded by flushing
@@ -257,6 +258,11 @@ public final class WriteBuffer {
     }
 
     // ---- writers
+
+    /** Prefetches what {@link #add} reads, without a lock, so that other writers do not wait for its cache misses. */
+    public void prefetch(BatchRows batch) {
+        unused = memtables.active.touch(batch);
+    }
 
     /** Adds a batch, which is visible when the call returns. */
     public void add(BatchRows batch) {

@@ -16,6 +16,8 @@ import io.cairn.engine.rows.BatchRows;
  *       stamp is unchanged. If it read an old row, then either the writer comes later and updates the cached row, or
  *       the writer came first and nothing is cached.
  *   <li>A structure that proves keys absent is notified of a key before the cache that holds the row and may evict it.
+ *   <li>The row cache is notified after the lock of commits is released. It may therefore get two batches in the
+ *       opposite order, but only if they have no row in common.
  * </ul>
  *
  * <p>As a result, every read that starts after a write has returned sees that write, and a concurrent read sees the old

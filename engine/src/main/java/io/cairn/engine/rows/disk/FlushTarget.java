@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.DoubleConsumer;
 import java.util.stream.Stream;
@@ -39,13 +38,12 @@ final class FlushTarget implements WriteBuffer.Target {
     private final StateCopy stateCopy;
     private final BackgroundErrors backgroundErrors;
     private final MemoryPool pool;
-    private final Lock writing;
+    private final PendingCacheUpdates cacheUpdates;
     private final ReentrantLock ingesting = new ReentrantLock(); // keeps the state copy out of a flush
     private final Gaps[] gaps =
             Stream.generate(Gaps::new).limit(Family.values().length).toArray(Gaps[]::new);
     private volatile Runnable beforeFlush = () -> {};
 
-    /** @param writing the lock that every commit holds */
     FlushTarget(
             SstIngester files,
             CompactionPacer pacer,
@@ -53,14 +51,14 @@ final class FlushTarget implements WriteBuffer.Target {
             StateCopy stateCopy,
             BackgroundErrors backgroundErrors,
             MemoryPool pool,
-            Lock writing) {
+            PendingCacheUpdates cacheUpdates) {
         this.files = files;
         this.pacer = pacer;
         this.manifestCopy = manifestCopy;
         this.stateCopy = stateCopy;
         this.backgroundErrors = backgroundErrors;
         this.pool = pool;
-        this.writing = writing;
+        this.cacheUpdates = cacheUpdates;
     }
 
     /** Returns the key ranges of a column family in which RocksDB has no live rows. */
@@ -75,7 +73,7 @@ final class FlushTarget implements WriteBuffer.Target {
 
     @Override
     public void flush(Memtable memtable, DoubleConsumer progress) {
-        awaitCaches();
+        cacheUpdates.await(); // no value row may reach RocksDB while an older head is cached
         // The task syncs the WAL, which takes about half as long as building the files.
         FutureTask<?> task = new FutureTask<>(beforeFlush, null);
         Thread thread = Threads.startDaemon("rows-flush-sync", task);
@@ -130,13 +128,6 @@ final class FlushTarget implements WriteBuffer.Target {
         if (table.size() > 0) {
             gaps(table.family()).split(table.sorted(List.of()));
         }
-    }
-
-    /** Waits for the commit in progress, so that no value row reaches RocksDB while an older head is cached. */
-    @SuppressWarnings("LockNotBeforeTry") // The lock only serves as a barrier.
-    private void awaitCaches() {
-        writing.lock();
-        writing.unlock();
     }
 
     /** Waits for the thread that runs a task, and throws what the task has thrown. */

@@ -74,6 +74,7 @@ public final class RocksRowStore implements DiskStore {
     private final RocksWriter writer;
     private final RocksOptions options;
     private final ReentrantLock writing = new ReentrantLock();
+    private final PendingCacheUpdates cacheUpdates = new PendingCacheUpdates(writing);
     private final SstIngester files;
     private final CompactionPacer pacer;
     private final ManifestCopy manifestCopy;
@@ -97,7 +98,8 @@ public final class RocksRowStore implements DiskStore {
         this.manifestCopy = new ManifestCopy(database, directory);
         this.backgroundErrors = new BackgroundErrors(database, directory, options);
         StateCopy stateCopy = new StateCopy(database, directory);
-        this.target = new FlushTarget(files, pacer, manifestCopy, stateCopy, backgroundErrors, options.pool(), writing);
+        this.target =
+                new FlushTarget(files, pacer, manifestCopy, stateCopy, backgroundErrors, options.pool(), cacheUpdates);
         this.buffer = new WriteBuffer(target, options.writeBufferBytes(), directory, files.flushedFrame());
         this.idle = new IdleCompactor(database, writer, buffer, options);
         this.tables = new TableSizes(directory);
@@ -241,17 +243,60 @@ public final class RocksRowStore implements DiskStore {
 
     @Override
     public void write(RowBatch batch) {
-        if (!(batch instanceof BatchRows changes)) {
-            throw new IllegalArgumentException("batch belongs to another store");
+        prefetch(batch);
+        writing.lock();
+        try {
+            cacheUpdates.await(); // this caller need not have locked its rows
+            writeExceptRowCache(batch);
+            updateRowCache(batch);
+        } finally {
+            writing.unlock();
         }
+    }
+
+    @Override
+    public void prefetch(RowBatch batch) {
+        buffer.prefetch(changes(batch));
+    }
+
+    @Override
+    public void writeExceptRowCache(RowBatch batch) {
+        BatchRows changes = changes(batch);
         writing.lock();
         try {
             reader.requireOpen();
             buffer.add(changes);
             caches.committed(changes);
+            cacheUpdates.begin();
+            changes.awaitsRowCache(true);
         } finally {
             writing.unlock();
         }
+    }
+
+    @Override
+    public void updateRowCache(RowBatch batch) {
+        BatchRows changes = changes(batch);
+        if (changes.awaitsRowCache()) {
+            try {
+                caches.updateRowCache(changes);
+            } finally {
+                changes.awaitsRowCache(false);
+                cacheUpdates.end();
+            }
+        }
+    }
+
+    @Override
+    public void awaitRowCache() {
+        cacheUpdates.await();
+    }
+
+    private static BatchRows changes(RowBatch batch) {
+        if (batch instanceof BatchRows changes) {
+            return changes;
+        }
+        throw new IllegalArgumentException("batch belongs to another store");
     }
 
     @Override

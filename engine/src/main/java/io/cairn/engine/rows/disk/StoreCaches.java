@@ -48,8 +48,10 @@ final class StoreCaches {
     private final KeyFilter keys;
     private final RandomKeys randomKeys = new RandomKeys();
 
-    /** The caches above, in the order in which they must be notified of a commit. */
+    /** The caches above that are notified of a commit under its lock, and those that are notified afterwards. */
     private final CommitListener[] listeners;
+
+    private final CommitListener[] rowCaches;
 
     private final KeyFilterRebuilder keysRebuilder;
     private final MissThrottle misses;
@@ -82,9 +84,12 @@ final class StoreCaches {
         this.keysRebuilder = new KeyFilterRebuilder(keys, writing, warmers);
         this.misses = new MissThrottle(database.reads()::isSlow);
         this.refill = rows == null ? null : new CacheRefill(database, directory, rows, keys, writing, warmers, misses);
-        this.listeners = Stream.of(randomKeys, keys, metas, elements, nodes, ranges)
-                .filter(Objects::nonNull)
-                .toArray(CommitListener[]::new);
+        this.listeners = present(randomKeys, keys, ranges);
+        this.rowCaches = present(metas, elements, nodes);
+    }
+
+    private static CommitListener[] present(@Nullable CommitListener... listeners) {
+        return Stream.of(listeners).filter(Objects::nonNull).toArray(CommitListener[]::new);
     }
 
     /** Returns the row cache, or null if it is disabled. */
@@ -122,9 +127,16 @@ final class StoreCaches {
         return randomKeys;
     }
 
-    /** Applies a batch that the write buffer has received. The caller holds the lock of commits. */
+    /** Applies a batch in the write buffer to all but the row cache. The caller holds the lock of commits. */
     void committed(BatchRows batch) {
         for (CommitListener each : listeners) {
+            each.committed(batch);
+        }
+    }
+
+    /** Applies a batch to the row cache, after {@link #committed}. It takes only the lock of that cache. */
+    void updateRowCache(BatchRows batch) {
+        for (CommitListener each : rowCaches) {
             each.committed(batch);
         }
     }

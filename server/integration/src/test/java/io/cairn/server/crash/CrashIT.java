@@ -29,6 +29,7 @@ class CrashIT {
             Step.BEFORE_APPEND,
             Step.BEFORE_ROWS,
             Step.BEFORE_PUBLISH,
+            Step.BEFORE_CACHE_UPDATE,
             Step.AFTER_PUBLISH,
             Step.BEFORE_FLUSH,
             Step.AFTER_FLUSH);

@@ -1,0 +1,48 @@
+package io.cairn.engine.keyspace.batch;
+
+import io.cairn.engine.keyspace.lock.KeyspaceLock;
+import io.cairn.engine.keyspace.lock.Stripes;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+
+/**
+ * The batches whose commits are being published: some of their rows may be visible while others are not. A reader
+ * without a lock waits for such a batch if it owns the key's stripe. There can be several, because a batch updates the
+ * row cache after it has released the commit lock.
+ *
+ * <p><i>Thread-safe</i>, if only a batch's own thread begins and ends its publication.
+ */
+final class Publications {
+    private final AtomicInteger count = new AtomicInteger();
+    private final AtomicIntegerArray byOwner = new AtomicIntegerArray(KeyspaceLock.OWNERS_MAX + 1);
+
+    /** Marks a batch, before any of its rows is written. */
+    void begin(int owner) {
+        byOwner.setRelease(owner, 1);
+        count.incrementAndGet();
+    }
+
+    /** Removes the mark of a batch, if it has one. */
+    void end(int owner) {
+        if (has(owner)) {
+            byOwner.setRelease(owner, 0);
+            count.decrementAndGet();
+        }
+    }
+
+    /** Waits while a batch other than {@code reader} is marked and owns a stripe. */
+    @SuppressWarnings("ThreadPriorityCheck") // the owner only needs the CPU to finish its commit
+    void await(Stripes stripes, int stripe, int reader) {
+        if (count.get() == 0) {
+            return; // looking up the stripe would often miss the CPU cache
+        }
+        int owner = stripes.owner(stripe);
+        while (owner != reader && has(owner) && stripes.owner(stripe) == owner) {
+            Thread.yield();
+        }
+    }
+
+    private boolean has(int owner) {
+        return byOwner.get(owner) != 0;
+    }
+}
