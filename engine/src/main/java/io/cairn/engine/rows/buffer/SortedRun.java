@@ -42,6 +42,14 @@ public final class SortedRun implements RowCursor {
         return this;
     }
 
+    /** Returns a cursor of its own over one of {@code parts} consecutive key ranges with equal numbers of rows. */
+    public SortedRun part(int part, int parts) {
+        SortedRun range = new SortedRun(records, addresses, entries);
+        range.from = from + (int) ((long) size() * part / parts);
+        range.to = from + (int) ((long) size() * (part + 1) / parts);
+        return range;
+    }
+
     /** The position among all entries of the run. */
     int index() {
         return at;

@@ -398,7 +398,7 @@ public final class Table {
     }
 
     /** Sorts the entries that a flush writes, including deletions. The result also replaces the runs. */
-    private synchronized int[] sortAll() {
+    private synchronized int[] sortAll(int threads) {
         int[] entries = allSorted;
         if (entries == null) {
             entries = new int[count - omitted.cardinality()];
@@ -406,7 +406,7 @@ public final class Table {
                 entry = omitted.nextClearBit(entry + 1);
                 entries[i] = entry;
             }
-            runs.set(new Run[] {new Run(KeySorter.of(records, addresses, entries), count)});
+            runs.set(new Run[] {new Run(ParallelSorter.of(records, addresses, entries, threads), count)});
             allSorted = entries;
         }
         return entries;
@@ -418,7 +418,12 @@ public final class Table {
      * the records are.
      */
     public SortedRun sorted(List<RowRange> without) {
-        int[] entries = sortAll();
+        return sorted(without, 1);
+    }
+
+    /** Like {@link #sorted(List)}, with the given number of threads if the table is not sorted yet. */
+    public SortedRun sorted(List<RowRange> without, int threads) {
+        int[] entries = sortAll(threads);
         SortedRun all = new SortedRun(records, addresses, entries);
         BitSet kept = new BitSet();
         kept.set(0, entries.length);

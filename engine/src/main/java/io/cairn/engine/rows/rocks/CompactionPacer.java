@@ -58,6 +58,7 @@ public final class CompactionPacer {
     private final RocksDatabase database;
     private final CompactionDebt debts;
     private final LevelSizer levels;
+    private final Level0Limits level0;
     private final long memtableBytes;
     private volatile double debt;
 
@@ -75,6 +76,7 @@ public final class CompactionPacer {
                 Math.max(MEMTABLE_BYTES_MIN, database.tuning().options().writeBufferBytes());
         this.debts = new CompactionDebt(database, memtableBytes);
         this.levels = new LevelSizer(database, Stopwatch::nanos);
+        this.level0 = new Level0Limits(database);
     }
 
     /** Accounts for a memtable that RocksDB has received. */
@@ -82,13 +84,15 @@ public final class CompactionPacer {
         for (Family family : Family.values()) {
             Table table = memtable.table(family);
             debts.flushed(family, table.bytes(), table.replacingShare());
+            level0.flushed(family, table.bytes());
         }
         levels.flushed(memtable.table(LevelTargets.RAISED_FAMILY).bytes());
     }
 
-    /** Lets the {@link LevelSizer} use part of the given disk space. Call it about once per second. */
+    /** Adjusts the {@link LevelTargets}, which may use part of the given disk space. Call it about once per second. */
     public void sizeLevels(long spareBytes) {
         levels.adjust(spareBytes);
+        level0.adjust();
     }
 
     /** The debt at the last update. */

@@ -14,7 +14,7 @@ import org.rocksdb.RateLimiter;
  * flush gets whatever RocksDB leaves. {@link RateLimiter#request} cannot be used instead, because it passes a priority
  * for which the limiter has no queue.
  *
- * <p><i>Confined to the flushing thread</i>, except for {@link #suspend} and {@link #resume}.
+ * <p><i>Guarded by the monitor of {@link FlushProgress}</i>, except for {@link #suspend} and {@link #resume}.
  */
 final class FlushPacer {
     private static final long PAUSE_NANOS_MAX = 100_000_000;
@@ -34,7 +34,7 @@ final class FlushPacer {
     private final LongConsumer pause;
     private volatile int suspensions; // written under this
     private boolean isWriting; // guarded by this
-    private long countedBytes; // of the current file and of RocksDB
+    private long countedBytes; // of the current files and of RocksDB
     private long dueNanos;
 
     /** @param limiter RocksDB's limiter, or null if there is no limit */
@@ -49,7 +49,7 @@ final class FlushPacer {
         this.pause = pause;
     }
 
-    /** Starts a file. {@link #end} must follow. */
+    /** Starts a group of files. {@link #end} must follow. */
     void begin() {
         if (limiter != null) {
             writing(true);
@@ -58,7 +58,7 @@ final class FlushPacer {
         }
     }
 
-    /** Waits until the limit allows the file to have grown to the given size. */
+    /** Waits until the limit allows the files to have grown to the given total size. */
     void written(long fileBytes) {
         if (limiter == null) {
             return;

@@ -75,11 +75,9 @@ public final class InspectedStore implements RowView {
 
     private List<Path> flushFiles() {
         byte[] intent = database.get(Family.SYSTEM, SstIngester.INTENT, ReadOptions.DISK);
-        List<Path> files = new ArrayList<>();
-        for (int i = 0; intent != null && i < intent.length; i++) {
-            files.add(directory.resolve(SstIngester.FLUSH_PREFIX + Family.values()[intent[i]].columnFamily() + ".sst"));
-        }
-        return files;
+        return FlushFile.decode(intent).stream()
+                .map(file -> directory.resolve(file.name()))
+                .toList();
     }
 
     /** Makes the rows of an interrupted flush visible. Returns false if no flush was interrupted. */

@@ -64,7 +64,7 @@ final class LevelSizer {
         LevelTargets wanted = LevelTargets.fitting(current.configured(), flushedBytes, dataBytes, spareBytes);
         if (Math.abs(wanted.baseBytes() - current.baseBytes()) > current.baseBytes() / IGNORED_PART
                 || (current.isRaised() && !wanted.isRaised())) {
-            database.setTargets(wanted);
+            database.setTargets(FAMILY, wanted.withFilesPerFlush(current.filesPerFlush()));
         }
     }
 

@@ -11,9 +11,11 @@ import org.rocksdb.MutableColumnFamilyOptionsInterface;
  *
  * @param configured the options of the column family, which have the lowest targets
  * @param baseBytes the size at which level 0 is compacted, and the lowest target size of the base level below it
+ * @param filesPerFlush the factor for the limits on level 0 files. The files of one flush do not overlap, so together
+ *     they cost a read as much as one.
  */
-record LevelTargets(ColumnFamilyOptions configured, long baseBytes) {
-    /** The only column family whose targets are raised. */
+record LevelTargets(ColumnFamilyOptions configured, long baseBytes, int filesPerFlush) {
+    /** The only column family whose base size is raised. */
     static final Family RAISED_FAMILY = Family.VALUES;
 
     /** The number of flushes that fill level 0 at most, while the base size is raised. */
@@ -24,7 +26,7 @@ record LevelTargets(ColumnFamilyOptions configured, long baseBytes) {
 
     /** Returns the targets as they are configured. */
     static LevelTargets of(ColumnFamilyOptions configured) {
-        return new LevelTargets(configured, configured.maxBytesForLevelBase());
+        return new LevelTargets(configured, configured.maxBytesForLevelBase(), 1);
     }
 
     /**
@@ -39,7 +41,11 @@ record LevelTargets(ColumnFamilyOptions configured, long baseBytes) {
      */
     static LevelTargets fitting(ColumnFamilyOptions configured, long flushedBytes, long dataBytes, long spareBytes) {
         long bytes = Math.min(flushedBytes, Math.min(dataBytes / DATA_PART, spareBytes / SPARE_PART));
-        return new LevelTargets(configured, Math.max(configured.maxBytesForLevelBase(), bytes));
+        return new LevelTargets(configured, Math.max(configured.maxBytesForLevelBase(), bytes), 1);
+    }
+
+    LevelTargets withFilesPerFlush(int files) {
+        return new LevelTargets(configured, baseBytes, files);
     }
 
     boolean isRaised() {
@@ -48,11 +54,16 @@ record LevelTargets(ColumnFamilyOptions configured, long baseBytes) {
 
     /** The number of files that level 0 can have although compaction is not behind. */
     int level0Files() {
+        return files(level0Flushes());
+    }
+
+    /** The same in flushes. */
+    int level0Flushes() {
         return isRaised() ? RAISED_FILES : configured.level0FileNumCompactionTrigger();
     }
 
     int slowdownFiles() {
-        return configured.level0SlowdownWritesTrigger() + addedFiles();
+        return files(configured.level0SlowdownWritesTrigger() + addedFlushes());
     }
 
     long softPendingBytes() {
@@ -63,15 +74,19 @@ record LevelTargets(ColumnFamilyOptions configured, long baseBytes) {
         options.setMaxBytesForLevelBase(baseBytes);
         // A raised level 0 is compacted by its size alone. Beyond this trigger, RocksDB would rewrite it into itself
         // while the base level is busy, and would prefer it to a base level that grows with each such compaction.
-        options.setLevel0FileNumCompactionTrigger(isRaised() ? 2 * RAISED_FILES : level0Files());
+        options.setLevel0FileNumCompactionTrigger(isRaised() ? 2 * level0Files() : level0Files());
         options.setLevel0SlowdownWritesTrigger(slowdownFiles());
-        options.setLevel0StopWritesTrigger(configured.level0StopWritesTrigger() + addedFiles());
+        options.setLevel0StopWritesTrigger(files(configured.level0StopWritesTrigger() + addedFlushes()));
         options.setSoftPendingCompactionBytesLimit(softPendingBytes());
         options.setHardPendingCompactionBytesLimit(scaled(configured.hardPendingCompactionBytesLimit()));
     }
 
-    private int addedFiles() {
-        return level0Files() - configured.level0FileNumCompactionTrigger();
+    private int addedFlushes() {
+        return level0Flushes() - configured.level0FileNumCompactionTrigger();
+    }
+
+    private int files(int flushes) {
+        return (int) Math.min(Integer.MAX_VALUE, (long) flushes * filesPerFlush);
     }
 
     /** The bytes pending compaction include moving a full level 0 through all levels, so they grow with its size. */

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -95,13 +96,13 @@ public final class RocksDatabase {
     private final boolean isStrict; // false for a salvage, which does without missing and unreadable files
     private final Map<Family, Listing> listings = new ConcurrentHashMap<>();
     private volatile Corruption corruption = new Corruption();
-    private volatile LevelTargets sizedTargets;
+    private final List<LevelTargets> targets; // by column family
     private volatile boolean areCompactionsResumed;
     private volatile boolean isCacheHeld;
 
     private RocksDatabase(
-            String what, RocksDB db, RocksTuning tuning, List<ColumnFamilyHandle> handles, LevelTargets targets) {
-        this.sizedTargets = targets;
+            String what, RocksDB db, RocksTuning tuning, List<ColumnFamilyHandle> handles, List<LevelTargets> targets) {
+        this.targets = new CopyOnWriteArrayList<>(targets);
         this.gate = new Gate(what);
         this.db = db;
         this.tuning = tuning;
@@ -140,7 +141,7 @@ public final class RocksDatabase {
      */
     public static RocksDatabase open(Path directory, RocksTuning tuning, boolean readOnly) {
         List<ColumnFamilyHandle> handles = new ArrayList<>();
-        LevelTargets targets = tuning.startTargets(directory);
+        List<LevelTargets> targets = tuning.startTargets(directory);
         RocksDB db;
         try {
             db = readOnly
@@ -346,17 +347,17 @@ public final class RocksDatabase {
 
     /** The current targets of a column family. */
     LevelTargets targets(Family family) {
-        return family == LevelTargets.RAISED_FAMILY ? sizedTargets : LevelTargets.of(tuning.familyOptions(family));
+        return targets.get(family.ordinal());
     }
 
-    /** Changes the targets of the column family that {@link LevelSizer} adjusts. RocksDB writes an options file. */
-    void setTargets(LevelTargets targets) {
+    /** Changes the targets of a column family. RocksDB writes an options file. */
+    void setTargets(Family family, LevelTargets next) {
         work("change the sizes of its levels", open -> {
             MutableColumnFamilyOptions.MutableColumnFamilyOptionsBuilder changed = MutableColumnFamilyOptions.builder();
-            targets.applyTo(changed);
-            open.setOptions(handle(LevelTargets.RAISED_FAMILY), changed.build());
+            next.applyTo(changed);
+            open.setOptions(handle(family), changed.build());
         });
-        sizedTargets = targets;
+        targets.set(family.ordinal(), next);
     }
 
     // ---- reads

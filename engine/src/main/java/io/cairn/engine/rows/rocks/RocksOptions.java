@@ -14,7 +14,7 @@ import java.util.Locale;
  * @param rowCacheBytes maximum size of the off-heap row cache; 0 disables it
  * @param pool the memory that the caches share with other users
  * @param writeBufferBytes size at which a memtable is flushed, capped by the memory of this JVM
- * @param backgroundJobs total number of threads for flushes and compactions
+ * @param backgroundJobs number of RocksDB's threads, which also determines the {@link #flushThreads}
  * @param backgroundBytesPerSecond write rate limit for those threads, or 0 for none
  * @param blockBytes uncompressed size of a data block
  * @param compression compression of the last level, and of all others except levels 0 and 1
@@ -43,6 +43,15 @@ public record RocksOptions(
     private static final int MIN_OPEN_FILES = 64;
     private static final int MAX_OPEN_FILES = 1 << 20;
     private static final int FILES_PART = 16;
+
+    /** A flush takes about a sixth of the CPU time of writes, and spends part of its time waiting for syncs. */
+    private static final int JOBS_PER_FLUSH_THREAD = 3;
+
+    /** The intent record of a flush has room for this many files per column family. */
+    private static final int MAX_FLUSH_THREADS = 8;
+
+    /** RocksDB might never compact a file with less than this fraction of a memtable. */
+    private static final int FILE_SHARE = 16;
 
     private static final long MIN_WORK_BYTES = 32 * MIB;
     private static final int WORK_SHARE = 5;
@@ -113,6 +122,21 @@ public record RocksOptions(
         return Math.min(blockCacheBytes, Math.max(MIN_WORK_BYTES, pool.bytes() / WORK_SHARE));
     }
 
+    /** The number of threads among which a flush can be divided. */
+    public int flushThreads() {
+        return Math.max(1, Math.min(MAX_FLUSH_THREADS, backgroundJobs / JOBS_PER_FLUSH_THREAD));
+    }
+
+    /** The size from which the rows of a column family in one flush are worth an SST file. */
+    long minFileBytes() {
+        return writeBufferBytes / FILE_SHARE;
+    }
+
+    /** The number of key ranges, each with a thread and a file, into which a flush divides rows of this size. */
+    int flushParts(long bytes) {
+        return (int) Math.max(1, Math.min(flushThreads(), bytes / minFileBytes()));
+    }
+
     private static void require(boolean holds, String message) {
         if (!holds) {
             throw new IllegalArgumentException(message);
@@ -179,6 +203,24 @@ public record RocksOptions(
     /** Returns a copy with the given memtable size. */
     public RocksOptions withWriteBufferBytes(long bytes) {
         return with(blockCacheBytes, rowCacheBytes, bytes, directReads, maxOpenFiles);
+    }
+
+    /** Returns a copy with enough background jobs for the given number of {@link #flushThreads}. */
+    public RocksOptions withFlushThreads(int threads) {
+        return new RocksOptions(
+                blockCacheBytes,
+                maxBlockCacheBytes,
+                rowCacheBytes,
+                pool,
+                writeBufferBytes,
+                threads * JOBS_PER_FLUSH_THREAD,
+                backgroundBytesPerSecond,
+                blockBytes,
+                compression,
+                directReads,
+                maxOpenFiles,
+                familyOptions,
+                databaseOptions);
     }
 
     /** Returns a copy with one more column family option. */

@@ -133,7 +133,7 @@ public final class RocksTuning implements AutoCloseable {
         this.options = options;
         this.purpose = purpose;
         this.sizesLevels = purpose == Purpose.LIVE
-                && options.openFilesLimit() >= SIZED_OPEN_FILES
+                && options.openFilesLimit() >= SIZED_OPEN_FILES * options.flushThreads()
                 && LEVEL_OPTIONS.stream().noneMatch(new OptionString(options.familyOptions())::has);
         long cacheBytes = purpose == Purpose.LIVE ? options.blockCacheBytes() : CHECKPOINT_CACHE_BYTES;
         this.cache = own(blockCache(Math.min(cacheBytes, options.blockCacheBytes())));
@@ -184,28 +184,34 @@ public final class RocksTuning implements AutoCloseable {
      * Returns the highest targets that the store in a directory may have had when it was closed. With lower ones, RocksDB
      * would begin to compact during recovery.
      */
-    LevelTargets startTargets(Path directory) {
-        ColumnFamilyOptions configured = familyOptions(LevelTargets.RAISED_FAMILY);
-        if (!sizesLevels) {
-            return LevelTargets.of(configured);
+    List<LevelTargets> startTargets(Path directory) {
+        List<LevelTargets> all = new ArrayList<>();
+        for (Family family : Family.values()) {
+            ColumnFamilyOptions configured = familyOptions(family);
+            LevelTargets targets = sizesLevels && family == LevelTargets.RAISED_FAMILY
+                    ? LevelTargets.fitting(
+                            configured,
+                            LevelTargets.RAISED_FILES * options.writeBufferBytes(),
+                            DirectReads.tableBytes(directory),
+                            directory.toFile().getUsableSpace())
+                    : LevelTargets.of(configured);
+            boolean isDivided = purpose == Purpose.LIVE && family != Family.SYSTEM;
+            all.add(targets.withFilesPerFlush(isDivided ? options.flushThreads() : 1));
         }
-        return LevelTargets.fitting(
-                configured,
-                LevelTargets.RAISED_FILES * options.writeBufferBytes(),
-                DirectReads.tableBytes(directory),
-                directory.toFile().getUsableSpace());
+        return all;
     }
 
-    /** Returns the column families with other targets for the one that {@link LevelSizer} adjusts. */
-    List<ColumnFamilyDescriptor> families(LevelTargets targets) {
-        if (!targets.isRaised()) {
-            return families;
-        }
-        ColumnFamilyOptions raised = own(new ColumnFamilyOptions(targets.configured()));
-        targets.applyTo(raised);
+    /** Returns the column families with the given targets. */
+    List<ColumnFamilyDescriptor> families(List<LevelTargets> targets) {
         List<ColumnFamilyDescriptor> all = new ArrayList<>(families);
-        int at = LevelTargets.RAISED_FAMILY.ordinal();
-        all.set(at, new ColumnFamilyDescriptor(all.get(at).getName(), raised));
+        for (int at = 0; at < all.size(); at++) {
+            LevelTargets ofFamily = targets.get(at);
+            if (ofFamily.isRaised() || ofFamily.filesPerFlush() > 1) {
+                ColumnFamilyOptions changed = own(new ColumnFamilyOptions(ofFamily.configured()));
+                ofFamily.applyTo(changed);
+                all.set(at, new ColumnFamilyDescriptor(all.get(at).getName(), changed));
+            }
+        }
         return all;
     }
 

@@ -81,7 +81,7 @@ public final class SalvagedStore implements RowView {
     }
 
     private static void completeFlush(Path directory, Path temporary) throws IOException {
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, SstIngester.FLUSH_PREFIX + "*")) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, FlushFile.GLOB)) {
             for (Path file : files) {
                 Files.copy(file, temporary.resolve(file.getFileName()));
             }

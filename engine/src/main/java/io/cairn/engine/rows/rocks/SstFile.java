@@ -21,12 +21,25 @@ import org.rocksdb.SstFileWriter;
 final class SstFile implements AutoCloseable {
     private final Path path;
     private final SstFileWriter out;
-    private final ByteBuffer key = RocksDatabase.BUFFERS.get().directKey;
-    private final ByteBuffer row = RocksDatabase.BUFFERS.get().directValue;
+    private final ByteBuffer key;
+    private final ByteBuffer row;
     private boolean isFinished;
 
     SstFile(RocksTuning tuning, Family family, RocksTuning.Placement placement, Path path)
             throws RocksDBException, IOException {
+        this(tuning, family, placement, path, RocksDatabase.BUFFERS.get());
+    }
+
+    /** Creates a file for a short-lived thread, whose own buffers would take direct memory until a garbage collection. */
+    SstFile(
+            RocksTuning tuning,
+            Family family,
+            RocksTuning.Placement placement,
+            Path path,
+            RocksDatabase.Buffers buffers)
+            throws RocksDBException, IOException {
+        this.key = buffers.directKey;
+        this.row = buffers.directValue;
         Files.deleteIfExists(path); // RocksDB may hold a hard link to it, so it must not be overwritten
         this.path = path;
         try (EnvOptions environment = new EnvOptions(tuning.databaseOptions());

@@ -6,6 +6,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.engine.rows.buffer.FlushThreads;
 import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.buffer.SortedRun;
 import io.cairn.engine.rows.buffer.Table;
@@ -17,13 +18,17 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.DoubleConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.RocksDBException;
@@ -39,7 +44,8 @@ import org.slf4j.LoggerFactory;
  * <p>RocksDB ingests into one column family at a time, but a {@link Memtable} must be flushed atomically:
  *
  * <ol>
- *   <li>Write and sync a file {@code window-FAMILY.sst} for each column family with many rows.
+ *   <li>Divide each column family with many rows into key ranges, each of which one thread sorts, and writes and syncs
+ *       as a {@link FlushFile}. Nothing else happens until all threads have succeeded.
  *   <li>Write and flush one batch with the dropped ranges, all remaining rows, and an <i>intent record</i> that names
  *       those files. From this point the memtable is durable.
  *   <li>Ingest hard links to the files.
@@ -50,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * twice is harmless, because no later memtable has been flushed.
  *
  * <pre>
- *   SYSTEM   FF 'n' 00*7   intent record: the id of each column family that has a file
+ *   SYSTEM   FF 'n' 00*7   intent record: see FlushFile
  *            FF FF 'f'     last flushed journal frame (8 bytes)
  * </pre>
  *
@@ -63,18 +69,10 @@ public final class SstIngester {
     private static final Logger LOG = LoggerFactory.getLogger(SstIngester.class);
     static final byte[] INTENT = {-1, 'n', 0, 0, 0, 0, 0, 0, 0};
     private static final byte[] FLUSHED = {-1, -1, 'f'};
-    static final String FLUSH_PREFIX = "window-";
     private static final String INGEST_PREFIX = "run-";
-
-    /**
-     * A column family with less than 1/16 of a memtable gets no file, because RocksDB might never compact one so small.
-     */
-    private static final int FILE_SHARE = 16;
 
     /** This many keys get a file even if their rows are only heads, because RocksDB's memtable costs more per row. */
     private static final int FILE_KEYS = 1 << 12;
-
-    private static final int PROGRESS_STEPS = 64;
 
     /** The rate limit is applied after each part of a file with about this size. */
     private static final int PACED_BYTES = 64 << 10;
@@ -84,9 +82,6 @@ public final class SstIngester {
 
     private static final long VALUE_FILE_NANOS = 10_000_000_000L;
 
-    /** The fraction of a flush's time that is spent writing files; the rest is spent syncing. */
-    private static final double WRITING_PART = 0.8;
-
     private final RocksDatabase database;
     private final RocksWriter writer;
     private final Path directory;
@@ -95,11 +90,14 @@ public final class SstIngester {
     private final AtomicLong numbers = new AtomicLong();
     private final AtomicLong writtenBytes = new AtomicLong();
 
+    /** The buffers of each part of a flush but the first, which has those of the flushing thread. */
+    private final Map<Integer, RocksDatabase.Buffers> partBuffers = new ConcurrentHashMap<>();
+
     /**
-     * The column families whose files for the current flush are complete. The intent record may already name them, so a
-     * retry must not rewrite them.
+     * The files of the current flush, for the column families that have all of theirs. The intent record may already name
+     * them, so a retry must not rewrite them.
      */
-    private final Set<Family> completeFiles = EnumSet.noneOf(Family.class);
+    private final List<FlushFile> completeFiles = new ArrayList<>();
 
     /** Completes a flush that a crash interrupted, and deletes other files that were never ingested. */
     public SstIngester(RocksDatabase database, RocksWriter writer, Path directory) {
@@ -107,19 +105,17 @@ public final class SstIngester {
         this.writer = writer;
         this.directory = directory;
         this.pacer = new FlushPacer(database.tuning().limiter());
-        byte[] intent = database.get(Family.SYSTEM, INTENT, ReadOptions.DISK);
-        for (int i = 0; intent != null && i < intent.length; i++) {
-            Family family = Family.values()[intent[i]];
-            if (!Files.exists(flushFile(family))) {
-                throw new CorruptStoreException("row store " + directory + " is missing the file "
-                        + flushFile(family).getFileName() + CorruptStoreException.ADVICE);
+        for (FlushFile file : FlushFile.decode(database.get(Family.SYSTEM, INTENT, ReadOptions.DISK))) {
+            if (!Files.exists(path(file))) {
+                throw new CorruptStoreException("row store " + directory + " is missing the file " + file.name()
+                        + CorruptStoreException.ADVICE);
             }
-            completeFiles.add(family);
+            completeFiles.add(file);
         }
         database.work("finish a flush", db -> {
             RocksDirectory.delete(directory, INGEST_PREFIX + "*");
             ingestFlushFiles();
-            RocksDirectory.delete(directory, FLUSH_PREFIX + "*");
+            RocksDirectory.delete(directory, FlushFile.GLOB);
         });
     }
 
@@ -159,10 +155,10 @@ public final class SstIngester {
     public void flush(Memtable memtable, DoubleConsumer progress, Runnable beforeDurable) {
         long bytes = 0;
         for (Family family : Family.values()) {
-            bytes += completeFiles.contains(family) ? 0 : memtable.table(family).bytes();
+            bytes += filesOf(family).isEmpty() ? memtable.table(family).bytes() : 0;
         }
         writer.requireSpace("write rows", bytes);
-        Progress done = new Progress(progress, memtable.rows(), pacer);
+        FlushProgress done = new FlushProgress(progress, memtable.rows(), pacer);
         database.work("write rows", db -> {
             try (WriteBatch batch = new WriteBatch()) {
                 for (RowRange range : memtable.dropped()) {
@@ -180,9 +176,7 @@ public final class SstIngester {
                                 .array());
                 if (!completeFiles.isEmpty()) {
                     LocalFiles.sync(directory);
-                    ByteBuffer intent = ByteBuffer.allocate(completeFiles.size());
-                    completeFiles.forEach(family -> intent.put((byte) family.id()));
-                    batch.put(system, INTENT, intent.array());
+                    batch.put(system, INTENT, FlushFile.encode(completeFiles));
                 }
                 beforeDurable.run();
                 writer.write(batch);
@@ -200,24 +194,65 @@ public final class SstIngester {
                 .toList();
     }
 
-    private void write(Table table, List<RowRange> dropped, WriteBatch batch, Progress done)
+    private void write(Table table, List<RowRange> dropped, WriteBatch batch, FlushProgress done)
             throws RocksDBException, IOException {
         Family family = table.family();
-        SortedRun rows = table.sorted(dropped);
+        RocksOptions options = database.tuning().options();
+        SortedRun rows = table.sorted(dropped, options.flushParts(table.bytes()));
         double bytes = (double) table.bytes()
                 * rows.size()
                 / Math.max(1, table.sorted(List.of()).size());
         boolean hasManyKeys = family == Family.META && rows.size() >= FILE_KEYS;
-        if (!hasManyKeys && bytes * FILE_SHARE < database.tuning().options().writeBufferBytes()) {
+        if (!hasManyKeys && bytes < options.minFileBytes()) {
             put(family, rows, 0, batch);
-        } else if (completeFiles.contains(family)) {
+        } else if (!filesOf(family).isEmpty()) {
             put(family, rows, database.tuning().longRowBytes(family), batch);
-        } else if (write(family, rows, flushFile(family), batch, done)) {
-            completeFiles.add(family);
-            if (family != Family.VALUES || isValueFileDue()) {
-                cache(flushFile(family));
+        } else {
+            RocksTuning.Placement placement = placement(family, rows);
+            if (placement == null) {
+                put(family, rows, 0, batch);
+            } else {
+                writeParts(new Output(family, placement, batch, done), rows, options.flushParts((long) bytes));
             }
         }
+    }
+
+    /** Writes consecutive key ranges in parallel, and adds their files to {@link #completeFiles} if all succeed. */
+    private void writeParts(Output output, SortedRun rows, int parts) throws RocksDBException, IOException {
+        Family family = output.family;
+        boolean isCached = (family != Family.VALUES || isValueFileDue()) && fitsPageCache();
+        @Nullable FlushFile[] written = new FlushFile[parts];
+        boolean isComplete = false;
+        output.done.begin();
+        try {
+            FlushThreads.run(
+                    parts,
+                    part -> database.work("write rows", db -> {
+                        FlushFile file = new FlushFile(family, part);
+                        RocksDatabase.Buffers buffers = buffers(part);
+                        if (write(output, rows.part(part, parts), path(file), buffers)) {
+                            written[part] = file;
+                            if (isCached) {
+                                cache(path(file), buffers.directValue);
+                            }
+                        }
+                    }));
+            completeFiles.addAll(Stream.of(written).filter(Objects::nonNull).toList());
+            isComplete = true;
+        } finally {
+            output.done.end();
+            for (FlushFile file : written) {
+                if (file != null && !isComplete) {
+                    Files.deleteIfExists(path(file)); // a full disk needs the space
+                }
+            }
+        }
+    }
+
+    private RocksDatabase.Buffers buffers(int part) {
+        return part == 0
+                ? RocksDatabase.BUFFERS.get()
+                : partBuffers.computeIfAbsent(part, any -> new RocksDatabase.Buffers());
     }
 
     /**
@@ -233,17 +268,17 @@ public final class SstIngester {
         return true;
     }
 
+    private boolean fitsPageCache() throws RocksDBException {
+        long storeBytes = database.db().getAggregatedLongProperty("rocksdb.live-sst-files-size");
+        return !database.tuning().databaseOptions().useDirectReads()
+                && storeBytes <= MachineMemory.read().limitBytes() / CACHED_SHARE;
+    }
+
     /**
      * Reads a file back into the page cache, from which {@link SstFileWriter} has evicted it. Otherwise its first
      * readers would go to the disk even if all data fits into memory.
      */
-    private void cache(Path file) throws RocksDBException {
-        long storeBytes = database.db().getAggregatedLongProperty("rocksdb.live-sst-files-size");
-        if (database.tuning().databaseOptions().useDirectReads()
-                || storeBytes > MachineMemory.read().limitBytes() / CACHED_SHARE) {
-            return;
-        }
-        ByteBuffer buffer = RocksDatabase.BUFFERS.get().directValue;
+    private static void cache(Path file, ByteBuffer buffer) {
         try (FileChannel in = FileChannel.open(file)) {
             while (in.read(buffer.clear()) >= 0) {
                 // Only the read matters.
@@ -257,8 +292,18 @@ public final class SstIngester {
         if (completeFiles.isEmpty()) {
             return;
         }
-        for (Family family : completeFiles) {
-            ingest(family, Files.createLink(nextFile(), flushFile(family)));
+        for (Family family : Family.values()) {
+            List<Path> links = new ArrayList<>();
+            try {
+                for (FlushFile file : filesOf(family)) {
+                    links.add(Files.createLink(nextFile(), path(file)));
+                }
+                if (!links.isEmpty()) {
+                    ingest(family, links);
+                }
+            } finally {
+                delete(links);
+            }
         }
         try (WriteBatch batch = new WriteBatch()) {
             batch.delete(database.handle(Family.SYSTEM), INTENT);
@@ -266,7 +311,7 @@ public final class SstIngester {
         }
         writer.flush();
         completeFiles.clear();
-        RocksDirectory.delete(directory, FLUSH_PREFIX + "*");
+        RocksDirectory.delete(directory, FlushFile.GLOB);
     }
 
     /**
@@ -275,15 +320,19 @@ public final class SstIngester {
      */
     public void linkUnfinished(Path to) {
         database.work("link its files", db -> {
-            for (Family family : completeFiles) {
-                Files.createLink(to.resolve(flushFile(family).getFileName()), flushFile(family));
+            for (FlushFile file : completeFiles) {
+                Files.createLink(to.resolve(file.name()), path(file));
             }
             LocalFiles.sync(to);
         });
     }
 
-    private Path flushFile(Family family) {
-        return directory.resolve(FLUSH_PREFIX + family.columnFamily() + ".sst");
+    private List<FlushFile> filesOf(Family family) {
+        return completeFiles.stream().filter(file -> file.family() == family).toList();
+    }
+
+    private Path path(FlushFile file) {
+        return directory.resolve(file.name());
     }
 
     // ---- rows that are not yet read
@@ -294,13 +343,14 @@ public final class SstIngester {
         database.work("write an SST file", db -> {
             Path file = nextFile();
             try (WriteBatch batch = new WriteBatch()) {
-                if (write(
-                        table.family(),
-                        table.sorted(List.of()),
-                        file,
-                        batch,
-                        new Progress(part -> {}, table.size(), new FlushPacer(null)))) {
-                    ingest(table.family(), file);
+                Family family = table.family();
+                SortedRun rows = table.sorted(List.of());
+                RocksTuning.Placement placement = placement(family, rows);
+                FlushProgress done = new FlushProgress(part -> {}, table.size(), new FlushPacer(null));
+                if (placement == null) {
+                    put(family, rows, 0, batch);
+                } else if (write(new Output(family, placement, batch, done), rows, file, buffers(0))) {
+                    ingest(family, file);
                 }
                 if (batch.count() > 0) {
                     writer.write(batch);
@@ -316,59 +366,84 @@ public final class SstIngester {
 
     /** Ingests a file by moving it into the database. The file is removed even on failure. */
     void ingest(Family family, Path file) throws RocksDBException, IOException {
+        try {
+            ingest(family, List.of(file));
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    private void ingest(Family family, List<Path> files) throws RocksDBException {
         try (IngestExternalFileOptions moving =
                 new IngestExternalFileOptions().setMoveFiles(true).setWriteGlobalSeqno(false)) {
-            database.db().ingestExternalFile(database.handle(family), List.of(file.toString()), moving);
-        } finally {
+            database.db()
+                    .ingestExternalFile(
+                            database.handle(family),
+                            files.stream().map(Path::toString).toList(),
+                            moving);
+        }
+    }
+
+    private static void delete(List<Path> files) throws IOException {
+        for (Path file : files) {
             Files.deleteIfExists(file);
         }
     }
 
     // ---- files and batches
 
+    /** What the files of one column family have in common. Their threads share the batch under its monitor. */
+    private record Output(Family family, RocksTuning.Placement placement, WriteBatch batch, FlushProgress done) {}
+
     /**
-     * Writes rows to a synced SST file, and long rows to the batch. Returns false, and creates no file, if it would be
-     * empty or the store is corrupt.
+     * Returns where the files with these rows are expected to go, or null if the store is corrupt. An ingestion reads the
+     * blocks that overlap its files, and a flush of RocksDB's memtable reads nothing.
      */
-    private boolean write(Family family, SortedRun rows, Path file, WriteBatch batch, Progress done)
-            throws RocksDBException, IOException {
+    private RocksTuning.@Nullable Placement placement(Family family, SortedRun rows) {
         RocksTuning tuning = database.tuning();
         boolean isBottommost = isBottommost(family, rows);
         if (!database.corruption().files().isEmpty()) {
-            // An ingestion reads the blocks that overlap its file, and a flush of RocksDB's memtable reads nothing.
-            put(family, rows, 0, batch);
-            return false;
+            return null;
         }
-        RocksTuning.Placement placement = isBottommost
+        return isBottommost
                 ? RocksTuning.Placement.bottommost(
                         !tuning.compressesWithLz4(family) || CompressionSample.shrinks(rows, tuning.blockBytes(family)))
                 : RocksTuning.Placement.ABOVE_OTHER_FILES;
-        long longBytes = tuning.longRowBytes(family);
+    }
+
+    /** Writes rows to a synced SST file, and long rows to the batch. Returns false instead of creating an empty file. */
+    private boolean write(Output output, SortedRun rows, Path file, RocksDatabase.Buffers buffers)
+            throws RocksDBException, IOException {
+        long longBytes = database.tuning().longRowBytes(output.family);
+        boolean hasTombstones = output.placement == RocksTuning.Placement.ABOVE_OTHER_FILES;
+        int rowsPerReport = output.done.rowsPerReport();
         boolean any = false;
-        try (SstFile out = new SstFile(tuning, family, placement, file)) {
-            done.pacer.begin();
-            long unpaced = 0;
-            for (rows.seekToFirst(); rows.valid(); rows.next(), done.next()) {
+        try (SstFile out = new SstFile(database.tuning(), output.family, output.placement, file, buffers)) {
+            int newRows = 0;
+            long newBytes = 0;
+            long countedBytes = 0;
+            for (rows.seekToFirst(); rows.valid(); rows.next()) {
                 int length = rows.valueBytes();
                 if (length >= longBytes) {
-                    batch.put(database.handle(family), rows.key(), rows.value());
-                } else if (length >= 0 || !isBottommost) {
+                    synchronized (output.batch) {
+                        output.batch.put(database.handle(output.family), rows.key(), rows.value());
+                    }
+                } else if (length >= 0 || hasTombstones) {
                     out.put(rows);
                     any = true;
-                    unpaced += rows.keyBytes() + Math.max(0, length);
+                    newBytes += rows.keyBytes() + Math.max(0, length);
                 }
-                if (unpaced >= PACED_BYTES) {
-                    done.pacer.written(out.bytes());
-                    unpaced = 0;
+                if (++newRows >= rowsPerReport || newBytes >= PACED_BYTES) {
+                    long fileBytes = out.bytes();
+                    output.done.written(newRows, fileBytes - countedBytes);
+                    countedBytes = fileBytes;
+                    newRows = 0;
+                    newBytes = 0;
                 }
             }
-            if (any) {
-                long fileBytes = out.finish();
-                done.pacer.written(fileBytes);
-                writtenBytes.addAndGet(fileBytes);
-            }
-        } finally {
-            done.pacer.end();
+            long fileBytes = any ? out.finish() : countedBytes;
+            output.done.written(newRows, fileBytes - countedBytes);
+            writtenBytes.addAndGet(fileBytes);
         }
         return any;
     }
@@ -401,28 +476,6 @@ public final class SstIngester {
                 batch.put(handle, rows.key(), rows.value());
             } else if (minBytes == 0) {
                 batch.delete(handle, rows.key());
-            }
-        }
-    }
-
-    /** Counts the rows that are written, periodically reports that progress, and holds the pacer that limits it. */
-    private static final class Progress {
-        final FlushPacer pacer;
-        private final DoubleConsumer listener;
-        private final int rows;
-        private int count;
-        private int nextReport;
-
-        Progress(DoubleConsumer listener, int rows, FlushPacer pacer) {
-            this.pacer = pacer;
-            this.listener = listener;
-            this.rows = rows;
-        }
-
-        void next() {
-            if (++count >= nextReport) {
-                nextReport = count + rows / PROGRESS_STEPS;
-                listener.accept(WRITING_PART * count / rows);
             }
         }
     }

@@ -56,7 +56,7 @@ class TableTest {
                 requireRange(model, table, family.fullKey(0, keys.next()));
             }
         }
-        SortedRun all = table.sorted(List.of());
+        SortedRun all = table.sorted(List.of(), 1 + random.nextInt(4));
         all.seekToFirst();
         for (Map.Entry<byte[], byte[]> row : model.entrySet()) {
             assertArrayEquals(row.getKey(), all.key());

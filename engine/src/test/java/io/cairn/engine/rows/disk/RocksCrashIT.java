@@ -55,7 +55,7 @@ class RocksCrashIT {
         RowModel model = new RowModel();
         long modelled = 0;
         for (int life = 0; life < LIVES; life++) {
-            long flushed = live(seed, "boot " + (life - 1) / 2, random);
+            long flushed = live(seed, "boot " + (life - 1) / 2, life % 3 == 0 ? 1 : 4, random);
             RocksOptions others =
                     options(seed, (WINDOW_BYTES / 2) << random.nextInt(3)); // which cut the journal elsewhere
             try (RocksRowStore opened = RocksRowStore.open(directory, others, "boot " + life / 2)) {
@@ -84,7 +84,8 @@ class RocksCrashIT {
     }
 
     /** Kills a process that writes; returns a batch that it has said to be durable. */
-    private long live(long seed, String boot, Random random) throws IOException, InterruptedException {
+    private long live(long seed, String boot, int flushThreads, Random random)
+            throws IOException, InterruptedException {
         Process child = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
@@ -96,7 +97,8 @@ class RocksCrashIT {
                         Writer.class.getName(),
                         directory.toString(),
                         Long.toString(seed),
-                        boot)
+                        boot,
+                        Integer.toString(flushThreads))
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         try (DataInputStream told = new DataInputStream(child.getInputStream())) {
@@ -117,8 +119,8 @@ class RocksCrashIT {
 
         public static void main(String[] arguments) throws IOException {
             long seed = Long.parseLong(arguments[1]);
-            try (RocksRowStore store =
-                            RocksRowStore.open(Path.of(arguments[0]), options(seed, WINDOW_BYTES), arguments[2]);
+            RocksOptions options = options(seed, WINDOW_BYTES).withFlushThreads(Integer.parseInt(arguments[3]));
+            try (RocksRowStore store = RocksRowStore.open(Path.of(arguments[0]), options, arguments[2]);
                     OutputStream out = new FileOutputStream(FileDescriptor.out)) {
                 long number = number(store.get(Family.EXPIRES, LAST, ReadOptions.DISK));
                 long told = number;

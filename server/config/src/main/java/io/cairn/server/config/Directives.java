@@ -239,7 +239,9 @@ public final class Directives {
     public static final Directive ROCKS_JOBS = ROCKSDB.directive(Kind.INTEGER, "rocksdb-background-jobs", "0")
             .range(0, 64)
             .fixed()
-            .doc("Number of threads for flushes and compactions; 0 for one per CPU, but at least 3.");
+            .doc(
+                    "Number of threads for compactions; 0 for one per CPU, but at least 3. A flush is divided among a third"
+                            + " as many further threads, up to 8.");
     public static final Directive ROCKS_RATE = ROCKSDB.directive(
                     Kind.MEMORY, "rocksdb-background-bytes-per-second", "0")
             .fixed()

@@ -40,8 +40,13 @@ class TortureIT {
     private static final int POWER_CUT_LIFE = 1; // every run has at least this power cut
     private static final int WRITERS = 2;
     private static final int FAMILIES_DB = 15;
-    private static final List<Step> STEPS =
-            List.of(Step.BEFORE_APPEND, Step.BEFORE_ROWS, Step.AFTER_PUBLISH, Step.BEFORE_FLUSH, Step.AFTER_FLUSH);
+    private static final List<Step> STEPS = List.of(
+            Step.BEFORE_APPEND,
+            Step.BEFORE_ROWS,
+            Step.BEFORE_CACHE_UPDATE,
+            Step.AFTER_PUBLISH,
+            Step.BEFORE_FLUSH,
+            Step.AFTER_FLUSH);
 
     /** How a primary's life ends. */
     private enum End {
@@ -94,6 +99,7 @@ class TortureIT {
         if (engine.equals("rocksdb") && seed % 2 != 0) {
             directives.addAll(SlowReads.TINY_CACHES);
         }
+        directives.addAll(List.of("--rocksdb-background-jobs", "12")); // four threads for each flush
         directives.addAll(List.of("--repl-ping-replica-period", "3600"));
         directives.addAll(List.of("--wal-retention-bytes", "300000"));
         for (int i = 0; i < WRITERS; i++) {
