@@ -2,6 +2,7 @@ package io.cairn.bench;
 
 import io.cairn.bench.cluster.ClusterCommand;
 import io.cairn.bench.compare.CompareCommand;
+import io.cairn.bench.compare.EventLoopsCommand;
 import io.cairn.bench.compare.LargeCommand;
 import io.cairn.bench.pages.PagesCommand;
 import io.cairn.bench.process.SlowDisk;
@@ -34,6 +35,7 @@ import picocli.CommandLine.Model.OptionSpec;
         description = "Benchmarks Cairn and compares it with other Redis-protocol servers.",
         subcommands = {
             CompareCommand.class,
+            EventLoopsCommand.class,
             ScaleCommand.class,
             SlowDiskCommand.class,
             EvictionCommand.class,

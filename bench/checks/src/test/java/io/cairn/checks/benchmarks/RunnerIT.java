@@ -48,6 +48,13 @@ class RunnerIT {
     }
 
     @Test
+    void drawsThroughputAgainstEventLoops() throws Exception {
+        String printed = run("event-loops --loops 1,3 --keys 1000 --clients 2 --warmup 0 --seconds 0.3 --rounds 1");
+        assertEquals(2, count(printed, "\n  1 +[1-9][0-9,]* +1\\.00 .*\n  3 +[1-9]"), printed); // for SET and GET
+        assertTrue(Files.readString(directory.resolve("report.html")).contains("\"categories\":[\"1\",\"3\"]"));
+    }
+
+    @Test
     @Tag("full")
     void measuresRestartAfterKill() throws Exception {
         String printed = run(
@@ -183,6 +190,8 @@ class RunnerIT {
     void refusesOptionsThatWouldHaveNoEffect() {
         for (String arguments : List.of(
                 "compare --rates 1000",
+                "event-loops --loops 0",
+                "event-loops --mode redis",
                 "large-data --requests 1000",
                 "large-data --rates 50%",
                 "compare --modes redis --baseline other")) {
