@@ -300,8 +300,9 @@ public final class RocksTuning implements AutoCloseable {
      * The compaction read-ahead size per input file. With direct reads it counts as process memory, and each
      * subcompaction reads all files of level 0 at once. Together they need at most half as much as the block cache.
      */
-    private static long compactionReadaheadBytes(long blockCacheBytes) {
-        return Math.min(2 << 20, Math.max(64 << 10, blockCacheBytes / 2 / SUBCOMPACTIONS / LEVEL_0_MAX_FILES));
+    private long compactionReadaheadBytes() {
+        int files = SUBCOMPACTIONS * LEVEL_0_MAX_FILES * options.flushThreads();
+        return Math.min(2 << 20, Math.max(64 << 10, options.blockCacheBytes() / 2 / files));
     }
 
     private DBOptions database() {
@@ -317,7 +318,7 @@ public final class RocksTuning implements AutoCloseable {
                 "use_direct_io_for_compaction_reads",
                 options.directReads() == DirectReads.COMPACTIONS && !configured.has("allow_mmap_reads"));
         set(names, "bytes_per_sync", 1 << 20);
-        set(names, "compaction_readahead_size", compactionReadaheadBytes(options.blockCacheBytes()));
+        set(names, "compaction_readahead_size", compactionReadaheadBytes());
         set(names, "keep_log_file_num", 4);
         set(names, "max_log_file_size", 16 << 20);
         set(names, "info_log_level", purpose == Purpose.LIVE ? "INFO_LEVEL" : "WARN_LEVEL");
