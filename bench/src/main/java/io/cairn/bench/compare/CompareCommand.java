@@ -56,7 +56,9 @@ public final class CompareCommand implements Callable<Integer> {
             defaultValue = "set,get",
             description = "Tests of redis-benchmark -t, or none. With --elements, or written as TEST:ELEMENTS: incr,"
                     + " mset, lpush, lpop, rpop, lrange_100, sadd, spop, hset, hgetall, zadd, zpopmin, zrange, zscore,"
-                    + " zrank, zcount, xadd, xlen, xrevrange, bf_add, del (one request per round, which deletes a set)."
+                    + " zrank, zcount, xadd, xlen, xrevrange, bf_add, del (one request per round, which deletes a set),"
+                    + " and hset_grow, sadd_grow and zadd_grow, which start each round with an empty collection and draw"
+                    + " from that many elements."
                     + " Default: ${DEFAULT-VALUE}")
     private List<String> tests = List.of();
 

@@ -31,14 +31,20 @@ enum ElementTest {
     LRANGE_100("LRANGE", "list", "0", "99"),
     /** Adds members from a range twice the set's size, so that initially half are new. */
     SADD("SADD", "set", "member:" + ElementTest.RANDOM),
+    /** Adds random members to a set that is empty when a round begins. */
+    SADD_GROW("SADD", "set", "member:" + ElementTest.RANDOM),
     /** Pops from a set, which shrinks to the given size. */
     SPOP("SPOP", "set"),
     /** Overwrites an existing field. */
     HSET("HSET", "hash", "field:" + ElementTest.RANDOM, ElementTest.VALUE),
+    /** Sets random fields of a hash that is empty when a round begins. */
+    HSET_GROW("HSET", "hash", "field:" + ElementTest.RANDOM, ElementTest.VALUE),
     /** Reads a random hash of ten fields. */
     HGETALL("HGETALL", "hash:" + ElementTest.RANDOM),
     /** Changes the score of an existing member. */
     ZADD("ZADD", "zset", ElementTest.RANDOM, "member:" + ElementTest.RANDOM),
+    /** Gives random scores to random members of a sorted set that is empty when a round begins: a new leaderboard. */
+    ZADD_GROW("ZADD", "zset", ElementTest.RANDOM, "member:" + ElementTest.RANDOM),
     /** Pops from a sorted set, which shrinks to the given size. */
     ZPOPMIN("ZPOPMIN", "zset"),
     /** Reads a hundred members, starting at a random score. */
@@ -132,14 +138,18 @@ enum ElementTest {
     /** Returns whether the requests leave the size unchanged, so that one load serves several rounds. */
     boolean keepsSize() {
         return switch (this) {
-            case LPUSH, LPOP, RPOP, SADD, SPOP, ZPOPMIN, XADD, BF_ADD, DEL -> false;
+            case LPUSH, LPOP, RPOP, SADD, SPOP, ZPOPMIN, XADD, BF_ADD, DEL, SADD_GROW, HSET_GROW, ZADD_GROW -> false;
             default -> true;
         };
     }
 
     /** Returns the number of elements to load before the given number of requests. */
     long filled(long elements, long requests) {
-        return this == LPOP || this == RPOP || this == SPOP || this == ZPOPMIN ? elements + requests : elements;
+        return switch (this) {
+            case LPOP, RPOP, SPOP, ZPOPMIN -> elements + requests;
+            case SADD_GROW, HSET_GROW, ZADD_GROW -> 0;
+            default -> elements;
+        };
     }
 
     /** Loads the given number of elements. */
@@ -149,10 +159,10 @@ enum ElementTest {
             case MSET -> loader.strings("key:", count);
             case LPUSH, LPOP, RPOP, LRANGE_100 -> loader.list("list", count);
             case SADD -> loader.set("set", count, 2);
-            case SPOP, DEL -> loader.set("set", count, 1);
-            case HSET -> loader.hash("hash", count);
+            case SADD_GROW, SPOP, DEL -> loader.set("set", count, 1);
+            case HSET, HSET_GROW -> loader.hash("hash", count);
             case HGETALL -> loader.hashes("hash:", count, FIELDS);
-            case ZADD, ZPOPMIN, ZRANGE, ZSCORE, ZRANK, ZCOUNT -> loader.scores("zset", count);
+            case ZADD, ZADD_GROW, ZPOPMIN, ZRANGE, ZSCORE, ZRANK, ZCOUNT -> loader.scores("zset", count);
             case XADD, XLEN, XREVRANGE -> loader.stream("stream", count);
             case BF_ADD -> loader.bloomFilter("bloom", count);
         }

@@ -38,7 +38,9 @@ final class ApplyRates {
     enum Workload {
         SET(1, "SET", "key:" + RANDOM, "x".repeat(100)),
         HSET(1, "HSET", "hash:" + RANDOM, "field", RANDOM),
-        ZADD(2, "ZADD", "zset", RANDOM, "member:" + RANDOM);
+        ZADD(2, "ZADD", "zset", RANDOM, "member:" + RANDOM),
+        /** The sorted set is empty when a round begins. */
+        ZADD_GROW(1, "ZADD", "zset", RANDOM, "member:" + RANDOM);
 
         private final int keysPerRequest; // a slow workload has shorter rounds
         private final String request;
@@ -78,11 +80,17 @@ final class ApplyRates {
 
     /** Measures one workload on a pair that is empty and in sync. */
     void measure(String name, ReplicationPair link, Workload workload) throws IOException, InterruptedException {
-        progress.status("filling " + name + " for " + workload);
-        fill(link.primary(), workload);
-        link.awaitSameOffset();
         List<Round> found = new ArrayList<>();
         for (int number = 1; number <= rounds; number++) {
+            if (workload == Workload.ZADD_GROW) {
+                try (Jedis jedis = link.primary().client()) {
+                    jedis.flushAll();
+                }
+            } else if (number == 1) {
+                progress.status("filling " + name + " for " + workload);
+                fill(link.primary(), workload);
+            }
+            link.awaitSameOffset();
             Round round = round(link, workload);
             found.add(round);
             progress.line(text(

@@ -72,7 +72,8 @@ public final class PartialSyncCommand implements Callable<Integer> {
             names = "--workloads",
             split = ",",
             defaultValue = "SET,HSET,ZADD",
-            description = "Writes to hot data that a suspended replica misses. Default: ${DEFAULT-VALUE}")
+            description = "Writes to hot data that a suspended replica misses: ${COMPLETION-CANDIDATES}."
+                    + " Default: ${DEFAULT-VALUE}")
     private List<ApplyRates.Workload> workloads = List.of();
 
     @Option(

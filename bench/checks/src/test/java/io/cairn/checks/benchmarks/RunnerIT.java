@@ -41,7 +41,8 @@ class RunnerIT {
     void comparesCollectionWorkloads() throws Exception {
         String printed = run("compare --modes disk,redis --rounds 1 --warmup 0 --requests 5000 --clients 5 --settle 0"
                 + " --pipeline 16 --elements 200,1000 --workloads incr,mset,lpush,rpop,lrange_100,sadd,spop,hset,hgetall,zadd,"
-                + "zpopmin,zrange,zscore,zrank,zcount");
+                + "zpopmin,zrange,zscore,zrank,zcount,hset_grow,sadd_grow,zadd_grow");
+        assertTrue(printed.matches("(?s:.*)ZADD_GROW P=16 200\n.*\n  disk .* 0 +200\n(?s).*"), printed);
         assertTrue(printed.contains("LRANGE_100 P=16 200\n"), printed);
         assertTrue(printed.matches("(?s:.*)ZPOPMIN P=16 200\n.*\n  disk .* 5,200 +\\d{3}\n(?s).*"), printed);
         assertTrue(printed.contains("ZCOUNT P=16 1,000\n"), printed);
@@ -105,7 +106,8 @@ class RunnerIT {
     @Tag("full")
     void measuresApplyRatesAndStaleReads() throws Exception {
         String printed =
-                run("partial --pairs cairn-cairn --megabytes 0 --rounds 1 --keys 2000 --workloads ZADD --reads 50");
+                run("partial --pairs cairn-cairn --megabytes 0 --rounds 1 --keys 2000 --workloads ZADD,ZADD_GROW --reads 50");
+        assertTrue(printed.matches("(?s).* ZADD_GROW +[1-9].*"), printed);
         assertTrue(printed.matches("(?s).*Missed writes to hot data\n.* ZADD +[1-9].*"), printed);
         assertTrue(printed.contains("Reads from an idle replica after a write"), printed);
     }
