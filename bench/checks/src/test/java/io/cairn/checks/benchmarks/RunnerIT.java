@@ -105,8 +105,8 @@ class RunnerIT {
     @Test
     @Tag("full")
     void measuresApplyRatesAndStaleReads() throws Exception {
-        String printed =
-                run("partial --pairs cairn-cairn --megabytes 0 --rounds 1 --keys 2000 --workloads ZADD,ZADD_GROW --reads 50");
+        String printed = run(
+                "partial --pairs cairn-cairn --megabytes 0 --rounds 1 --keys 2000 --workloads ZADD,ZADD_GROW --reads 50");
         assertTrue(printed.matches("(?s).* ZADD_GROW +[1-9].*"), printed);
         assertTrue(printed.matches("(?s).*Missed writes to hot data\n.* ZADD +[1-9].*"), printed);
         assertTrue(printed.contains("Reads from an idle replica after a write"), printed);

@@ -9,6 +9,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 
 /**
@@ -56,15 +57,20 @@ public final class RowPrefetcher {
         return withRunner(runner -> runner.load(run));
     }
 
-    /** Loads the rows of several commands in parallel. Commands whose rows are in memory wake no other thread. */
-    public void loadAll(List<DryRun> runs) {
+    /**
+     * Loads the rows of several commands in parallel, and returns whether each {@link #load} was complete. Commands whose
+     * rows are in memory wake no other thread.
+     */
+    public boolean loadAll(List<DryRun> runs) {
+        AtomicInteger loaded = new AtomicInteger();
         List<Runnable> cold = new ArrayList<>();
         for (DryRun run : runs) {
             if (!withRunner(runner -> runner.isCached(run))) {
-                cold.add(() -> load(run));
+                cold.add(() -> loaded.addAndGet(load(run) ? 1 : 0));
             }
         }
         runInParallel(cold);
+        return loaded.get() == cold.size();
     }
 
     private boolean withRunner(Predicate<DryRunner> work) {

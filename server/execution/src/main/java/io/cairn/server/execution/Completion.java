@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface Completion {
     /**
-     * The rows of a command are loaded, and its event loop should retry it. There it shares a commit with other commands,
+     * The rows of the commands are loaded, and their event loop should retry them. There they share a commit with others,
      * whereas many pool threads would queue for the lock of one large collection.
      */
     Need PREFETCHED = new Need() {};

@@ -69,11 +69,14 @@ final class DryRuns {
 
     /** Whether a command other than a script is known to lock keys. Reads of a collection that is stored in rows do. */
     static boolean needsLocks(RowPrefetcher prefetcher, int db, Request request) {
-        CommandTable.Entry entry = request.entry();
-        int only = entry.onlyKey();
-        return accessesOnlyKeys(entry)
-                && (entry.locks()
-                        || (only < request.args().length && prefetcher.isKnownInRows(db, request.args()[only])));
+        return accessesOnlyKeys(request.entry())
+                && (request.entry().locks() || isOnCollectionInRows(prefetcher, db, request));
+    }
+
+    /** Whether a command has only one key, which is known to hold a collection that is stored in rows. */
+    static boolean isOnCollectionInRows(RowPrefetcher prefetcher, int db, Request request) {
+        int only = request.entry().onlyKey();
+        return only > 0 && only < request.args().length && prefetcher.isKnownInRows(db, request.args()[only]);
     }
 
     private static boolean accessesOnlyKeys(CommandTable.Entry entry) {

@@ -136,10 +136,7 @@ final class PooledRun implements Recipient {
             batch.needs().grantHeap(answered == 0 ? heapBytes : 0);
             if (!hasStarted) {
                 hasStarted = true;
-                if (requests.size() == 1 || !isDiskBusy) {
-                    prefetchAll(worker);
-                }
-                if (mayReturn && prefetches == 1) {
+                if (prefetchAll(worker, isDiskBusy) && mayReturn) {
                     return Completion.PREFETCHED;
                 }
             }
@@ -161,17 +158,35 @@ final class PooledRun implements Recipient {
         }
     }
 
-    /** Loads the rows of a pipeline, or of a single command that would otherwise miss under its locks. */
-    private void prefetchAll(Worker worker) {
+    /**
+     * Loads the rows of a pipeline, or of a single command that would otherwise miss under its locks. Returns whether
+     * the event loop should now run the commands.
+     */
+    private boolean prefetchAll(Worker worker, boolean isDiskBusy) {
         if (!prefetcher.hasDisk()) {
-            return;
+            return false;
         }
         Request first = requests.get(0);
         if (requests.size() > 1) {
-            prefetcher.loadAll(DryRuns.of(session.db(), requests));
-        } else if (worker.requirements().isExec(first.entry()) || DryRuns.needsLocks(prefetcher, session.db(), first)) {
+            return prefetchPipeline(first, isDiskBusy);
+        }
+        if (worker.requirements().isExec(first.entry()) || DryRuns.needsLocks(prefetcher, session.db(), first)) {
             prefetch(worker, first, null);
         }
+        return prefetches == 1;
+    }
+
+    /**
+     * A pipeline on a large collection returns to its event loop. Here it would hold the collection's lock for longer
+     * than an event loop waits, so that the other clients of that key would follow it to the pool, and delay further
+     * ones in turn.
+     */
+    private boolean prefetchPipeline(Request first, boolean isDiskBusy) {
+        boolean returns = mayReturn && DryRuns.isOnCollectionInRows(prefetcher, session.db(), first);
+        if (isDiskBusy) {
+            return returns && DryRuns.of(session.db(), requests).stream().allMatch(prefetcher::load);
+        }
+        return prefetcher.loadAll(DryRuns.of(session.db(), requests)) && returns;
     }
 
     /** Loads the rows of a request, or of the command at which its script has missed. No keys may be locked. */

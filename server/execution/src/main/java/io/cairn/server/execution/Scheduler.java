@@ -71,7 +71,7 @@ public final class Scheduler implements AutoCloseable {
      * Runs a session's commands sequentially and then calls {@code completion}.
      *
      * @param heapBytes heap reserved for the large values that the first command reads in full
-     * @param mayReturn whether a single command that takes locks may instead be returned with {@link Completion#PREFETCHED}
+     * @param mayReturn whether commands that take locks may instead be returned with {@link Completion#PREFETCHED}
      */
     public void submit(
             Session session, List<Request> requests, long heapBytes, boolean mayReturn, Completion completion) {

@@ -101,8 +101,9 @@ final class ClientRun {
 
     private List<Request> offloaded = List.of();
     private boolean wasThrottled; // exempts the next command from throttling
-    private boolean mayReturn; // the offloaded command can run on this loop once its rows are cached
-    private boolean wasPrefetched; // the next command has returned from the pool, and does not do so again
+    private boolean mayReturn; // the offloaded commands can run on this loop once their rows are cached
+    private boolean wasPrefetched; // the next command has returned from the pool
+    private boolean hasReturned; // the decoded commands have returned from the pool, and do not do so again
     private @Nullable Runnable early; // a deferred reply that arrived before the command returned from the pool
     private final Queue<Runnable> between = new ArrayDeque<>(0); // run when the session returns from the pool
 
@@ -285,6 +286,7 @@ final class ClientRun {
     /** Returns the next request without taking it, or null if it is incomplete or malformed. */
     private @Nullable ParsedRequest peek() {
         if (!requestQueue.isDecoded()) {
+            hasReturned = false;
             boolean isLarge = requestQueue.decoder().allowedBytes() > 0;
             requestQueue.lookAhead(connection.session().isAuthenticated());
             reservation.noteShare(isLarge);
@@ -352,7 +354,7 @@ final class ClientRun {
         if (missing == null) {
             reply = worker.run(session, entry, args, List.of());
             missing = worker.need();
-            mayReturn = !wasPrefetched && (missing == Need.Place.DISK || missing instanceof BlockingBatch);
+            mayReturn = !hasReturned && (missing == Need.Place.DISK || missing instanceof BlockingBatch);
         }
         if (reply != null) {
             wasPrefetched = false;
@@ -543,6 +545,7 @@ final class ClientRun {
             sameRequest();
         }
         wasPrefetched = missing == Completion.PREFETCHED;
+        hasReturned = wasPrefetched;
         for (int i = left.size() - 1; i >= 0; i--) {
             putBack(left.get(i));
         }
