@@ -68,6 +68,7 @@ public final class PrivateFile {
     private static void copyPermissions(PosixFileAttributes old, Path file) throws IOException {
         PosixFileAttributeView view = Files.getFileAttributeView(file, PosixFileAttributeView.class);
         Set<PosixFilePermission> permissions = new HashSet<>(old.permissions());
+        permissions.add(PosixFilePermission.OWNER_READ); // the file is opened again for its sync
         if (!view.readAttributes().group().equals(old.group())) {
             try {
                 view.setGroup(old.group());
