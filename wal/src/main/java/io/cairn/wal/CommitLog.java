@@ -52,7 +52,16 @@ public interface CommitLog extends Closeable {
      *
      * @throws WalTruncatedException if the position is below {@link #start}
      */
-    Pin pin(long position) throws WalTruncatedException;
+    default Pin pin(long position) throws WalTruncatedException {
+        return pin(position, true);
+    }
+
+    /**
+     * Like {@link #pin(long)}, but also for readers that are not replicas.
+     *
+     * @param isReplica whether the reader could replace this node once it has caught up
+     */
+    Pin pin(long position, boolean isReplica) throws WalTruncatedException;
 
     /** A snapshot of the current pins. */
     List<Pin> pins();

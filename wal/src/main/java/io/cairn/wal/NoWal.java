@@ -74,7 +74,7 @@ public final class NoWal implements CommitLog {
     public void copySettingsTo(CommitLog next) {}
 
     @Override
-    public Pin pin(long position) {
+    public Pin pin(long position, boolean isReplica) {
         return Pin.none(position);
     }
 

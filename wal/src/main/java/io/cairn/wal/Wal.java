@@ -458,15 +458,6 @@ public final class Wal implements CommitLog {
     // ---- retention
 
     @Override
-    public Pin pin(long position) throws WalTruncatedException {
-        return pin(position, true);
-    }
-
-    /**
-     * Like {@link #pin(long)}, but also for readers that are not replicas.
-     *
-     * @param isReplica whether the reader could replace this node once it has caught up
-     */
     public Pin pin(long position, boolean isReplica) throws WalTruncatedException {
         if (position > end()) {
             throw new IllegalArgumentException("pin position " + position + " is beyond the end " + end());

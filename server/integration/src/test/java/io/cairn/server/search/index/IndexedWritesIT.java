@@ -11,6 +11,7 @@ import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
+import io.cairn.wal.Pin;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -102,6 +103,7 @@ final class IndexedWritesIT {
     void followsSwapsAndIsDroppedByAFlushOfItsDatabase() throws IOException {
         RunningServer server = testbed.closeLater(RunningServer.start());
         Docs docs = new Docs(server::port).write(0, 5, "red").create().awaitIndexed();
+        assertEquals(-1, Pin.lastReplica(server.context().keyspace().wal().pins()), "an index is no replica");
         try (RespClient other = docs.connect()) {
             other.succeed("SELECT", 1);
             other.succeed("HSET", "doc:0", "colour", "green");

@@ -136,7 +136,7 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
         pinned = log;
         while (pin == null && log != null) {
             try {
-                pin = log.pin(log.start());
+                pin = log.pin(log.start(), false);
             } catch (WalTruncatedException e) {
                 LOG.debug("retention has moved the start of the WAL; pinning it again", e);
             }
