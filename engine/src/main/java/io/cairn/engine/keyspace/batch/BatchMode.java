@@ -15,6 +15,7 @@ public final class BatchMode {
     private final EngineContext context;
     private long nowMillis;
     private boolean followsClock;
+    private boolean isClockStale; // the clock is read when the time is first needed
     private boolean stream;
     private boolean importing;
     private boolean quiet;
@@ -43,6 +44,7 @@ public final class BatchMode {
     void clock(long millis) {
         nowMillis = millis;
         followsClock = false;
+        isClockStale = false;
     }
 
     /** Sets the current time. */
@@ -51,8 +53,18 @@ public final class BatchMode {
         renewClock();
     }
 
+    /**
+     * Sets the time of the next command to the moment at which it first needs one. Most commands never do. Its keys
+     * must be locked already.
+     */
+    public void followClockLazily() {
+        followsClock = true;
+        isClockStale = true;
+    }
+
     void renewClock() {
         if (followsClock) {
+            isClockStale = false;
             nowMillis = context.clock().wallMillis();
         }
     }
@@ -70,12 +82,12 @@ public final class BatchMode {
      * source: their commands ran earlier on another server, which also sends the deletions.
      */
     public long expiryClockMillis() {
-        return stream || importing ? Long.MIN_VALUE : nowMillis;
+        return stream || importing ? Long.MIN_VALUE : nowMillis();
     }
 
     /** Whether a command that sets this expiry time deletes the key or field instead, because the time has passed. */
     public boolean expiresImmediately(long expireAtMillis) {
-        return expireAtMillis <= nowMillis && !stream && !context.settings().importMode();
+        return expireAtMillis <= nowMillis() && !stream && !context.settings().importMode();
     }
 
     /** Whether a key has expired, and is therefore invisible to commands. */
@@ -85,6 +97,9 @@ public final class BatchMode {
     }
 
     long nowMillis() {
+        if (isClockStale) {
+            renewClock();
+        }
         return nowMillis;
     }
 

@@ -34,6 +34,7 @@ public final class CommandTable {
     public static final class Entry {
         private static final int NO_KEY = 0;
         private static final int MANY_KEYS = -1;
+        private static final Set<Flag> SIMPLE_FLAGS = Set.of(Flag.READONLY, Flag.WRITE, Flag.DENYOOM, Flag.FAST);
 
         private final Command command;
         private final int index;
@@ -41,6 +42,7 @@ public final class CommandTable {
         private final int flags;
         private final int onlyKey;
         private final boolean plain;
+        private final boolean simple;
         private final @Nullable ElementSpec elements;
 
         private Entry(Command command, int index, @Nullable Names subcommands) {
@@ -64,6 +66,7 @@ public final class CommandTable {
                     && !is(Flag.OFF_LOOP)
                     && !is(Flag.WHOLE_KEYSPACE)
                     && !is(Flag.BLOCKING);
+            simple = plain && SIMPLE_FLAGS.containsAll(command.flags());
         }
 
         private static int onlyKey(List<KeySpec> specs) {
@@ -108,6 +111,11 @@ public final class CommandTable {
         /** Whether the command accesses only its declared keys, so that it may run on any thread. */
         public boolean isPlain() {
             return plain;
+        }
+
+        /** Whether the command is plain, and has no flag for which the dispatcher treats it specially. */
+        public boolean isSimple() {
+            return simple;
         }
 
         /** The argument index of the only key; 0 if the command has no key, -1 if it may have several. */

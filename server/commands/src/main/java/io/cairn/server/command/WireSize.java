@@ -59,6 +59,9 @@ public final class WireSize {
     }
 
     private static long header(long number) {
+        if (number >= 0 && number < 1000) {
+            return (long) LINE_BYTES + (number < 10 ? 1 : number < 100 ? 2 : 3);
+        }
         long digits = number < 0 ? 2 : 1;
         for (long rest = number / 10; rest != 0; rest /= 10) {
             digits++;

@@ -109,6 +109,16 @@ public final class Admission {
         return null;
     }
 
+    /**
+     * Whether a simple command passes the checks of {@link #answer} that depend on its arguments, except for its
+     * cluster slot. Nothing is counted or logged.
+     */
+    boolean acceptsArguments(Session session, CommandTable.Entry entry, byte[][] args) {
+        return entry.command().accepts(args.length)
+                && session.denies(entry, args) == null
+                && (!entry.is(Flag.DENYOOM) || policy.refusesSize(args) == null);
+    }
+
     /** Whether the batch must commit before a request is admitted, because its deletions may make room for that request. */
     public boolean needsCommit(CommandBatch batch, CommandTable.@Nullable Entry entry) {
         return entry != null

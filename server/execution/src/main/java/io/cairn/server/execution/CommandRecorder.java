@@ -1,7 +1,6 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
-import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
@@ -28,8 +27,9 @@ final class CommandRecorder {
     }
 
     /** Records a top-level client command. */
-    void ran(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, Reply reply, long began) {
-        busyNanos += ranWithin(session, entry, args, reply, began);
+    void ran(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, Reply reply, long nanos) {
+        busyNanos += nanos;
+        ranWithin(session, entry, args, reply, nanos);
         batch.lookups().countInto(commands);
         note(counters.largeRequests, session, entry, args, WireSize.of(args));
         note(counters.largeReplies, session, entry, args, WireSize.of(reply));
@@ -40,12 +40,11 @@ final class CommandRecorder {
         return busyNanos;
     }
 
-    /** Records a command, which may be nested in EXEC or a script, and returns its duration. */
-    long ranWithin(Session session, CommandTable.Entry entry, byte[][] args, Reply reply, long began) {
+    /** Records a command, which may be nested in EXEC or a script. */
+    void ranWithin(Session session, CommandTable.Entry entry, byte[][] args, Reply reply, long nanos) {
         if (reply instanceof Reply.Error error && !error.counted()) {
             counters.error(error.text());
         }
-        long nanos = Stopwatch.nanos() - began;
         session.countCommand();
         commands.called(entry.index(), nanos, reply instanceof Reply.Error);
         if (counters.hotKeys.isOn() && !session.isScript()) { // a script's commands are attributed to the script's keys
@@ -56,7 +55,6 @@ final class CommandRecorder {
             counters.latencyEvents.add(event, nanos, counters.clock.wallMillis());
         }
         note(counters.slowLog, session, entry, args, nanos / 1000);
-        return nanos;
     }
 
     private void note(CommandLog log, Session session, CommandTable.Entry entry, byte[][] args, long taken) {

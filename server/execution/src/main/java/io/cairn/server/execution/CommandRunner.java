@@ -94,7 +94,7 @@ public final class CommandRunner {
                 MonitorFeed.report(batch, session, entry, args);
             }
             batch.release(mark);
-            accounts.get().ranWithin(session, entry, args, reply, start);
+            accounts.get().ranWithin(session, entry, args, reply, Stopwatch.nanos() - start);
             return reply;
         } catch (CommandException e) {
             batch.rollback(mark);
@@ -102,7 +102,7 @@ public final class CommandRunner {
             if (counters.isMonitored()) {
                 MonitorFeed.report(batch, session, entry, args);
             }
-            accounts.get().ranWithin(session, entry, args, Reply.error(e.reply()), start);
+            accounts.get().ranWithin(session, entry, args, Reply.error(e.reply()), Stopwatch.nanos() - start);
             throw e;
         }
     }

@@ -170,10 +170,7 @@ public final class Worker implements Committer {
     private @Nullable BlockingBatch lock(
             Session session, CommandTable.Entry entry, byte[][] args, List<DbKey> more, LockMode mode) {
         if (batch.isOpen()) {
-            boolean joins = author == null
-                    && !mayReselect
-                    && !batch.needs().isFull()
-                    && !isAuthor(session, entry, args)
+            boolean joins = mayJoin(session, entry, args)
                     && !requirements.needsCommit(session, entry)
                     && (!batch.mayWaitForDisk() || joinsOnPool(session, entry))
                     && tryLock(session, entry, args, mode);
@@ -190,6 +187,10 @@ public final class Worker implements Committer {
         begunNanos = Stopwatch.nanos();
         batch.begin(); // it may have waited, and TTLs count from now
         return blocker;
+    }
+
+    private boolean mayJoin(Session session, CommandTable.Entry entry, byte[][] args) {
+        return author == null && !mayReselect && !batch.needs().isFull() && !isAuthor(session, entry, args);
     }
 
     /** A script must not inherit shared stripes: their readers are anonymous, so it could not be reported as busy. */
@@ -339,8 +340,42 @@ public final class Worker implements Committer {
         if (isMonitored) {
             MonitorFeed.report(batch, session, entry, args);
         }
-        accounts.ran(batch, session, entry, args, reply, start);
+        accounts.ran(batch, session, entry, args, reply, Stopwatch.nanos() - start);
         return reply;
+    }
+
+    /**
+     * Runs a command of a {@link SimpleRun} in the open batch, and does not record it.
+     *
+     * @return the reply, or null if the command needs {@link #run}; it has then had no effect
+     */
+    @Nullable
+    Reply runSimple(Session session, CommandTable.Entry entry, byte[][] args) {
+        if (counters.isMonitored()
+                || !mayJoin(session, entry, args)
+                || !tryLock(session, entry, args, requirements.lockMode(entry))) {
+            return null;
+        }
+        batch.mode().followClockLazily();
+        ClusterRouting router = transactions.router();
+        CommittableBatch.Mark mark = batch.mark();
+        try {
+            if (router != null && router.refusesToRun(batch, session, entry, args, false) != null) {
+                return null;
+            }
+            batch.beginUnit(entry.is(Flag.WRITE));
+            Reply reply = CommandRunner.call(entry.command(), new Call(batch, session.db(), args, session));
+            batch.needs().requireHeapForReply(TransactionReplies.heapBytes(reply));
+            serving.endUnit(mark);
+            return reply;
+        } catch (WouldBlockException e) {
+            batch.rollback(mark);
+            batch.lookups().clear();
+            return null;
+        } catch (RuntimeException | Error e) {
+            batch.rollback(mark);
+            return Failures.reply(e, entry.command().name(), session.id());
+        }
     }
 
     /** Returns the error reply if an admitted command may no longer run, otherwise null. */
@@ -392,6 +427,10 @@ public final class Worker implements Committer {
     Reply refuse(Session session, CommandTable.Entry entry, String reason) {
         refused(entry);
         return requirements.isExec(entry) ? transactions.refused(session, reason) : Reply.error(reason);
+    }
+
+    CommandRecorder recorder() {
+        return accounts;
     }
 
     /** Total execution time of commands so far. */

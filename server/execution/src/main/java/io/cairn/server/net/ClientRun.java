@@ -13,6 +13,7 @@ import io.cairn.server.execution.Pause;
 import io.cairn.server.execution.Request;
 import io.cairn.server.execution.Requirements;
 import io.cairn.server.execution.Scheduler;
+import io.cairn.server.execution.SimpleRun;
 import io.cairn.server.execution.Worker;
 import io.cairn.server.heap.HeapShare;
 import io.cairn.server.resp.ReplyBuffer;
@@ -28,7 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Executes the requests of one client. It takes them from the {@link RequestQueue}, runs them in order on the loop's
- * {@link Worker}, and writes the replies to the {@link ReplyQueue}, until a request has to wait.
+ * {@link Worker}, and writes the replies to the {@link ReplyQueue}, until a request has to wait. Simple commands that
+ * follow one of their kind skip most steps of that path ({@link SimpleRun}).
  *
  * <pre>
  *   IDLE --request decoded--> READY --all sockets read--> RUNNING --no request left--> IDLE
@@ -93,6 +95,7 @@ final class ClientRun {
     private final Connection connection;
     private final Loop loop;
     private final Worker worker;
+    private final SimpleRun simpleRun;
     private final Requirements requirements;
     private final RequestQueue requestQueue;
     private final RequestReservation reservation;
@@ -111,6 +114,7 @@ final class ClientRun {
         this.connection = connection;
         this.loop = loop;
         this.worker = loop.worker();
+        this.simpleRun = new SimpleRun(worker, loop.services().admission(), connection);
         this.requirements = worker.requirements();
         this.requestQueue = requestQueue;
         this.reservation = new RequestReservation(connection::inLoop, requestQueue, share);
@@ -214,6 +218,7 @@ final class ClientRun {
         if (connection.session().subscriptions().any()) {
             loop.messages().handFirst();
         }
+        simpleRun.reset();
         try {
             for (int ran = 0; !mustWait(); ran++) {
                 // Run at least one command: this client's input may be what keeps the iteration from ending.
@@ -234,6 +239,7 @@ final class ClientRun {
                 }
                 admit(next.entry(), next.args());
                 loop.flushIfLarge(connection);
+                ran += runSimple(RUN_AT_ONCE - ran - 1);
             }
         } catch (ProtocolException e) {
             if (e instanceof RequestTooLargeException) {
@@ -243,6 +249,33 @@ final class ClientRun {
             reply(Reply.error(e.reply()), false);
             connection.session().closeAfterReply();
         }
+    }
+
+    /** Executes up to {@code max} decoded requests as a run, and returns their number. */
+    private int runSimple(int max) {
+        ParsedRequest next = requestQueue.peek();
+        CommandTable.Entry entry = next == null ? null : next.entry();
+        if (entry == null || mustWait() || reservation.isLarge() || !loop.mayBeginRun() || !simpleRun.begin(entry)) {
+            return 0;
+        }
+        int ran = 0;
+        CommandTable.Entry last = null;
+        try {
+            while (ran < max && next != null && entry != null && simpleRun.tryExecute(entry, next.args())) {
+                requestQueue.take();
+                ran++;
+                last = entry;
+                next = loop.answeredInRun(connection) ? requestQueue.peek() : null;
+                entry = next == null ? null : next.entry();
+            }
+        } finally {
+            simpleRun.end();
+        }
+        if (last != null) {
+            connection.session().active(loop.batchMillis(), last.command().name());
+            loop.endedRun(connection);
+        }
+        return ran;
     }
 
     private boolean isWriteNext() {
@@ -324,6 +357,7 @@ final class ClientRun {
 
     private void refuse(CommandTable.@Nullable Entry entry, Reply answer) {
         wasPrefetched = false;
+        simpleRun.reset();
         if (answer instanceof Reply.Error error) {
             loop.counters().error(error.text());
             if (entry != null) {
@@ -358,6 +392,7 @@ final class ClientRun {
         }
         if (reply != null) {
             wasPrefetched = false;
+            simpleRun.executed(entry, reply);
             answer(entry, reply);
         } else {
             await(missing, new Request(entry, args));

@@ -348,11 +348,35 @@ final class Loop {
      * itself, which must be sent immediately.
      */
     void answered(boolean isHeard) {
-        if (++uncommittedCommands >= MAX_COMMANDS_PER_COMMIT
-                || worker.batch().events().size() >= MAX_EVENTS_PER_COMMIT
-                || isHeard) {
+        uncommittedCommands++;
+        if (isHeard || isCommitDue()) {
             commit();
         }
+    }
+
+    private boolean isCommitDue() {
+        return uncommittedCommands >= MAX_COMMANDS_PER_COMMIT
+                || worker.batch().events().size() >= MAX_EVENTS_PER_COMMIT;
+    }
+
+    /** Whether a run may begin. Each command must ask {@link #throttle} while any may be throttled. */
+    boolean mayBeginRun() {
+        return !isTurnOver() && slowingMillis() == 0;
+    }
+
+    /** Counts a command of a run, and returns whether another may follow without a commit, a flush or a yield. */
+    boolean answeredInRun(Connection connection) {
+        turnCommands++;
+        uncommittedCommands++;
+        return !isTurnOver() && !isCommitDue() && !hasLargeReplies(connection);
+    }
+
+    /** Commits or flushes if the run that has just ended requires it. */
+    void endedRun(Connection connection) {
+        if (isCommitDue()) {
+            commit();
+        }
+        flushIfLarge(connection);
     }
 
     /** Called after a connection's requests have run. */
@@ -366,9 +390,13 @@ final class Loop {
 
     /** Flushes if a connection's replies are large, so that a slow reader is detected before more are produced. */
     void flushIfLarge(Connection connection) {
-        if (connection.out().position() > MAX_REPLY_BYTES) {
+        if (hasLargeReplies(connection)) {
             finishBatch();
         }
+    }
+
+    private static boolean hasLargeReplies(Connection connection) {
+        return connection.out().position() > MAX_REPLY_BYTES;
     }
 
     /** Queues a client's requests for submission to the pool at the end of the iteration. */

@@ -486,6 +486,7 @@ final class FailedCommitIT {
         store.failing.set(true);
         wire.send(RawClient.request("GET", "a")
                 + RawClient.request("SET", "a", "after")
+                + RawClient.request("SET", "c", "after")
                 + RawClient.request("GET", "nothing")
                 + RawClient.request("MULTI")
                 + RawClient.request("APPEND", "a", "x")
@@ -494,6 +495,7 @@ final class FailedCommitIT {
         assertEquals("$6\r\nbefore\r\n", wire.reply());
         String error = wire.reply();
         assertTrue(error.startsWith("-MISCONF Cairn has stopped accepting writes"), error);
+        assertEquals(error, wire.reply());
         assertEquals("$-1\r\n", wire.reply());
         assertEquals("+OK\r\n", wire.reply());
         assertEquals("+QUEUED\r\n", wire.reply());

@@ -84,6 +84,17 @@ final class UnconfirmedWritesIT {
     }
 
     @Test
+    void holdsARunOfPipelinedReadsThatEndsWithAnUnconfirmedKey() throws IOException {
+        pair.stall();
+        pair.held("SET k v");
+        RawClient reader = pair.connect();
+        send(reader, "GET other; GET other; GET k");
+        pair.awaitWaiting(2);
+        pair.resume();
+        assertEquals("$-1\r\n$-1\r\n$1\r\nv\r\n", reader.exchange(""));
+    }
+
+    @Test
     void holdsAllReadsAfterFlushall() throws IOException {
         call(pair.admin, "SET k v");
         pair.stall();
