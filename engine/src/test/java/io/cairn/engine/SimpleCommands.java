@@ -40,6 +40,11 @@ public final class SimpleCommands implements CommandExecutor {
     }
 
     @Override
+    public byte[] simpleKey(byte[][] args) {
+        return name(args).equals("SET") ? args[1] : null;
+    }
+
+    @Override
     public boolean isExclusive(byte[][] args) {
         return name(args).equals("FLUSHALL");
     }

@@ -43,6 +43,9 @@ import org.jspecify.annotations.Nullable;
  * <p>If the batch must not wait for the disk, the stream has the limits of an event loop. At a unit that would wait,
  * run long or fail, the applier commits the earlier units and throws, and another applier must continue from there.
  *
+ * <p>Consecutive units of one {@linkplain CommandExecutor#simpleKey simple} command in a group of the
+ * {@link CommandLookahead} form a <em>run</em>. They take their one lock directly, and read the clock once each.
+ *
  * <p>The applier does not log the stream, which is either already in the WAL or not logged at all. It only records how
  * far the stream has been applied.
  *
@@ -109,6 +112,8 @@ public final class CommandApplier {
 
     private LongFunction<JsonDialect> dialects;
     private @Nullable CommandPrefetcher prefetcher;
+    private @Nullable CommandLookahead lookahead;
+    private long runNanos; // when the last command of the current run ended; 0 outside a run
     private int appliedDb;
     private long decoded; // position after the last decoded byte
     private long applied; // position after the last executed unit
@@ -148,6 +153,7 @@ public final class CommandApplier {
     public CommandLookahead lookAhead(WalCommands reader) {
         CommandLookahead commands = new CommandLookahead(reader, batch.context(), executor);
         prefetcher = new CommandPrefetcher(batch.context(), executor, commands::upcoming);
+        lookahead = commands;
         return commands;
     }
 
@@ -203,6 +209,9 @@ public final class CommandApplier {
      * @throws UnitFailedException if the unit cannot be executed; earlier units are committed
      */
     public void take(byte[][] args, long end, long nowMillis) {
+        if (lookahead != null && lookahead.isFirstOfGroup()) {
+            runNanos = 0; // decoding is no part of a command's duration
+        }
         String checkId = null;
         switch (stream.advance(args)) {
             case SELECT, MULTI, EXEC, NONE -> {}
@@ -260,8 +269,14 @@ public final class CommandApplier {
         return stream.isWithinUnit();
     }
 
+    /** Returns a reading of the {@link Stopwatch} from after the last unit. */
+    long recentNanos() {
+        return runNanos != 0 ? runNanos : Stopwatch.nanos();
+    }
+
     /** Commits the units executed so far. */
     public void commit(long nowMillis) {
+        runNanos = 0;
         if (applied > committed) {
             begin(nowMillis);
             batch.replayed(applied, appliedDb);
@@ -294,8 +309,10 @@ public final class CommandApplier {
     }
 
     private void run(long end, long nowMillis) {
+        boolean isInRun = joinsRun();
+        runNanos = isInRun ? recentNanos() : 0;
         boolean exclusive = false;
-        for (int i = 0; i < unit.size(); i++) {
+        for (int i = 0; i < unit.size() && !isInRun; i++) {
             byte[][] args = unit.get(i).args();
             exclusive |= SlotControlRecord.isOne(args) || executor.isExclusive(args);
         }
@@ -307,7 +324,7 @@ public final class CommandApplier {
             batch.exclusively(nowMillis, () -> {
                 requireCurrent();
                 try {
-                    execute(end);
+                    execute(end, batch.mark());
                 } catch (UnitFailedException e) {
                     batch.abandon(); // an already exclusive batch would otherwise commit it with later units
                     throw e;
@@ -320,13 +337,25 @@ public final class CommandApplier {
         begin(nowMillis);
         CommittableBatch.Mark mark = batch.mark();
         try {
-            lock(nowMillis);
-            execute(end);
+            if (!isInRun) {
+                lock(nowMillis);
+            }
+            execute(end, mark);
         } catch (UnitFailedException | WouldBlockException e) {
             batch.rollback(mark);
             commit(nowMillis);
             throw e;
         }
+    }
+
+    /** Returns whether the unit is one simple command whose key the open batch has now locked. */
+    private boolean joinsRun() {
+        if (lookahead == null || unit.size() > 1 || !batch.isOpen()) {
+            return false;
+        }
+        Queued command = unit.get(0);
+        byte[] key = executor.simpleKey(command.args());
+        return key != null && command.db() < batch.databases() && batch.tryLock(command.db(), key);
     }
 
     private boolean isTimeUp() {
@@ -364,7 +393,7 @@ public final class CommandApplier {
         batch.mode().streaming(true);
     }
 
-    private void execute(long end) {
+    private void execute(long end, CommittableBatch.Mark ofUnit) {
         if (!mayBlock) {
             batch.beginUnit(false); // limits the rows and the heap, as on an event loop
         } else if (!batch.context().primary()) {
@@ -378,12 +407,12 @@ public final class CommandApplier {
                 diskReads = DiskReads.ofThread().count();
             }
             Queued command = unit.get(i);
-            CommittableBatch.Mark before = batch.mark();
+            CommittableBatch.Mark before = unit.size() == 1 ? ofUnit : batch.mark();
             try {
                 requireDatabase(command.db());
                 if (!SlotControlRecord.isOne(command.args())) {
                     batch.mode().replays(dialects.apply(applied));
-                    executor.execute(batch, command.db(), command.args());
+                    call(command);
                     compareWithPrimary(command.args(), end);
                 } else if (SlotControlRecord.isOfLost(command.args())) {
                     batch.whole().lose(SlotControlRecord.slots(command.args()));
@@ -407,10 +436,20 @@ public final class CommandApplier {
             } catch (RuntimeException | StackOverflowError e) {
                 throw new UnitFailedException(applied, command.args(), e);
             }
-            batch.release(before);
+            if (unit.size() > 1) {
+                batch.release(before);
+            }
         }
         batch.endUnit();
         batch.replayed(end, stream.db()); // per unit, so that any commit of the batch includes the offset
+    }
+
+    private void call(Queued command) {
+        if (runNanos == 0) {
+            executor.execute(batch, command.db(), command.args());
+        } else {
+            runNanos = executor.executeInRun(batch, command.db(), command.args(), runNanos);
+        }
     }
 
     /** Loads the rows of the unit's next commands after one had to read from disk. Returns the index after them. */

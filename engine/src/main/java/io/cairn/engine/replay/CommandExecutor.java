@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.DryRun;
 import io.cairn.engine.keyspace.batch.RowFetch;
 import io.cairn.engine.types.ElementFetch;
+import io.cairn.platform.time.Stopwatch;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,25 @@ public interface CommandExecutor {
      * @throws UnexecutableException if the command is unknown or fails; the caller rolls back its changes
      */
     void execute(CommandBatch batch, int db, byte[][] args);
+
+    /**
+     * Returns the key of a command that may be part of a run, or null. Such a command has valid arguments as far as
+     * they locate keys, accesses only that key, and is not exclusive.
+     */
+    default byte @Nullable [] simpleKey(byte[][] args) {
+        return null;
+    }
+
+    /**
+     * Like {@link #execute}, for a command of a run, which begins when the previous one has ended.
+     *
+     * @param beganNanos that time on the {@link Stopwatch}
+     * @return the time at which this command has ended
+     */
+    default long executeInRun(CommandBatch batch, int db, byte[][] args, long beganNanos) {
+        execute(batch, db, args);
+        return Stopwatch.nanos();
+    }
 
     /** Returns whether a replica skips a known command that fails instead of stopping at it. */
     default boolean skipsErrors() {

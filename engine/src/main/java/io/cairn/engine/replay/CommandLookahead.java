@@ -31,6 +31,7 @@ public final class CommandLookahead {
     private final ElementFetch elements;
     private final Queue<Decoded> group = new ArrayDeque<>(GROUP_COMMANDS);
     private long position;
+    private boolean isFirstOfGroup;
 
     /** Creates a reader that consumes {@code commands}, which the caller still has to close. */
     CommandLookahead(WalCommands commands, EngineContext context, CommandExecutor executor) {
@@ -47,6 +48,11 @@ public final class CommandLookahead {
         return position;
     }
 
+    /** Returns whether a group was decoded and prefetched for the last command that was returned. */
+    boolean isFirstOfGroup() {
+        return isFirstOfGroup;
+    }
+
     /** Returns the buffered bytes after the last command that was returned, which the caller must not modify. */
     ByteBuffer upcoming() {
         ByteBuffer rest = commands.upcoming();
@@ -61,7 +67,8 @@ public final class CommandLookahead {
      * @throws ProtocolException if the bytes are not a valid command
      */
     public byte @Nullable [][] next(int db, long maxHeapBytes) throws IOException {
-        if (group.isEmpty()) {
+        isFirstOfGroup = group.isEmpty();
+        if (isFirstOfGroup) {
             decodeGroup(maxHeapBytes);
             prefetch(db);
         }

@@ -90,7 +90,7 @@ public final class Replay implements Closeable {
                 }
                 now = clock.millisAt(commands.position());
                 applier.take(args, commands.position(), now);
-                if (!applier.isWithinUnit() && Stopwatch.nanos() - committedNanos > COMMIT_NANOS) {
+                if (!applier.isWithinUnit() && applier.recentNanos() - committedNanos > COMMIT_NANOS) {
                     applier.commit(now);
                     committedNanos = Stopwatch.nanos();
                 }

@@ -18,6 +18,7 @@ import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.platform.time.Clock;
 import io.cairn.wal.WalIdentity;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,9 +33,10 @@ class CommandApplierTest {
     private final CommittableBatch batch = new CommittableBatch(context, true);
     private final List<Long> acknowledged = new ArrayList<>();
     private final List<String> executed = new ArrayList<>();
+    private int inRuns;
     private CommandApplier applier = applier();
 
-    /** Knows SET key value and FLUSHALL. */
+    /** Knows SET key value, FLUSHALL, and FAIL key value, which fails after it has set the key. */
     private final class Executor implements CommandExecutor {
         @Override
         public void execute(CommandBatch inBatch, int db, byte[][] args) {
@@ -47,6 +49,20 @@ class CommandApplierTest {
             } else {
                 inBatch.set(db, args[1], MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.NO_EXPIRY, args[2]));
             }
+            if (new String(args[0], US_ASCII).equals("FAIL")) {
+                throw new UnexecutableException("failed after its write", true);
+            }
+        }
+
+        @Override
+        public byte[] simpleKey(byte[][] args) {
+            return args.length == 3 ? args[1] : null;
+        }
+
+        @Override
+        public long executeInRun(CommandBatch inBatch, int db, byte[][] args, long beganNanos) {
+            inRuns++;
+            return CommandExecutor.super.executeInRun(inBatch, db, args, beganNanos);
         }
 
         @Override
@@ -140,6 +156,37 @@ class CommandApplierTest {
         assertEquals(100 + fine.length(), keyspace.end(), "what precedes is committed");
         assertEquals(1, keyspace.state().keys(0), "nothing of the unit is there");
         assertFalse(batch.isOpen());
+    }
+
+    private void applyWithLookahead(String stream) throws IOException {
+        try (WalCommands reader = CommandLookaheadTest.reader(stream.getBytes(US_ASCII), stream.length())) {
+            CommandLookahead commands = applier.lookAhead(reader);
+            for (byte[][] args; (args = commands.next(applier.db(), Long.MAX_VALUE)) != null; ) {
+                applier.take(args, 100 + commands.position(), 1);
+            }
+            applier.commit(1);
+        }
+    }
+
+    @Test
+    void aFailureInARunRollsBackOnlyItsCommand() {
+        String fine = command("SET", "a", "1") + command("SET", "b", "1") + command("SET", "c", "1");
+        UnitFailedException failed = assertThrows(
+                UnitFailedException.class, () -> applyWithLookahead(fine + command("FAIL", "d", "1") + fine));
+        assertEquals(3, inRuns, "all but the command that opens the batch");
+        assertEquals(100 + fine.length(), failed.position());
+        assertEquals(100 + fine.length(), keyspace.end());
+        assertEquals(3, keyspace.state().keys(0));
+    }
+
+    @Test
+    void aRunFollowsSelectAndRefusesANonexistentDatabase() {
+        String set = command("SET", "a", "1");
+        String fine = set + command("SELECT", "3") + set + command("SELECT", "4");
+        assertThrows(UnitFailedException.class, () -> applyWithLookahead(fine + set));
+        assertEquals(1, inRuns);
+        assertEquals(List.of("0:SET", "3:SET"), executed);
+        assertEquals(100 + fine.length(), keyspace.end());
     }
 
     @Test

@@ -109,7 +109,7 @@ class CommandLookaheadTest {
         return random.nextInt(4) == 0 ? Arrays.copyOf(log, random.nextInt(log.length)) : log;
     }
 
-    private static WalCommands reader(byte[] log, int readBytes) {
+    static WalCommands reader(byte[] log, int readBytes) {
         ByteBuffer rest = ByteBuffer.wrap(log);
         return new WalCommands(new CommandInput() {
             @Override

@@ -20,6 +20,7 @@ import io.cairn.server.stats.Counters;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ObjIntConsumer;
@@ -100,6 +101,31 @@ public final class ReplayExecutor implements CommandExecutor {
         }
         AppliedCommands operators = shown;
         long started = operators == null ? 0 : Stopwatch.nanos();
+        call(batch, db, entry, args);
+        if (operators != null) {
+            operators.ran(batch, db, entry, args, Stopwatch.nanos() - started);
+        }
+    }
+
+    @Override
+    public byte @Nullable [] simpleKey(byte[][] args) {
+        CommandTable.Entry entry = find(args);
+        return entry != null && entry.isSimple() && entry.onlyKey() > 0 ? args[entry.onlyKey()] : null;
+    }
+
+    @Override
+    public long executeInRun(CommandBatch batch, int db, byte[][] args, long beganNanos) {
+        CommandTable.Entry entry = Objects.requireNonNull(table.find(args));
+        call(batch, db, entry, args);
+        long endedNanos = Stopwatch.nanos();
+        AppliedCommands operators = shown;
+        if (operators != null) {
+            operators.ran(batch, db, entry, args, endedNanos - beganNanos);
+        }
+        return endedNanos;
+    }
+
+    private void call(CommandBatch batch, int db, CommandTable.Entry entry, byte[][] args) {
         try {
             Call call = new Call(batch, db, args, caller(entry, db));
             CommandRunner.call(entry.command(), call);
@@ -109,9 +135,6 @@ public final class ReplayExecutor implements CommandExecutor {
         } catch (CommandException e) {
             countError(batch);
             throw new UnexecutableException(e.reply(), true);
-        }
-        if (operators != null) {
-            operators.ran(batch, db, entry, args, Stopwatch.nanos() - started);
         }
     }
 

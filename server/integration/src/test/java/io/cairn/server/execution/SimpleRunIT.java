@@ -454,6 +454,26 @@ final class SimpleRunIT {
         });
     }
 
+    /** The pipeline accumulates during the sleep, so that its record is too large for the link to apply. */
+    @Test
+    void aReplicaCountsAndShowsEachCommandOfARun() throws IOException {
+        try (RunningServer primary = RunningServer.start("--engine", "memory");
+                RunningServer replica =
+                        RunningServer.start("--engine", "memory", "--replicaof", "127.0.0.1 " + primary.port());
+                RawClient writer = primary.connect();
+                RawClient reader = replica.connect();
+                RawClient monitor = replica.connect()) {
+            reader.await("replication", "master_link_status:up");
+            monitor.call("MONITOR");
+            send(writer, "DEBUG SLEEP 0.05;" + numbered("SET k# " + "v".repeat(1000) + ";HSET h# f v"));
+            for (int i = 0; i < LENGTH; ) {
+                i += monitor.reply().contains("\"HSET\" \"h" + i + "\"") ? 1 : 0;
+            }
+            String counts = reader.call("INFO", "commandstats");
+            assertTrue(counts.contains("_set:calls=" + LENGTH + ",") && counts.contains("_hset:calls=" + LENGTH + ","));
+        }
+    }
+
     private static int slot(String key) {
         return KeySlot.of(key.getBytes(StandardCharsets.US_ASCII));
     }
