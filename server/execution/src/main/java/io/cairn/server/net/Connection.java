@@ -18,6 +18,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.io.IOException;
+import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
@@ -100,7 +101,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     }
 
     @Override
-    public Iterable<ParsedRequest> ahead() {
+    public Collection<ParsedRequest> ahead() {
         return requestQueue.ahead();
     }
 

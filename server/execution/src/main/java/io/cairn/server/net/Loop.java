@@ -293,7 +293,12 @@ final class Loop {
 
     /** Prefetches the rows of a connection's next requests into the CPU cache. */
     void fetch(Connection connection) {
-        fetching.run(List.of(connection));
+        fetching.run(connection);
+    }
+
+    /** Prefetches for a connection that is about to run, unless the start of the iteration has done so. */
+    void fetchLate(Connection connection) {
+        fetching.beforeClient(connection);
     }
 
     /** Opens the batch for the next command, unless it is open already. */
@@ -479,7 +484,7 @@ final class Loop {
         turnCommands = 0;
         busyNanos = worker.busyNanos();
         try {
-            fetching.run(ready);
+            fetching.beforeIteration(ready);
         } finally { // a failed prefetch must not stall the loop
             runReaders();
             boolean ranUnfinished = false;

@@ -6,6 +6,7 @@ import io.cairn.server.command.CommandTable;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -232,7 +233,7 @@ final class RequestQueue {
     }
 
     /** Decoded requests that are waiting to run. */
-    Iterable<ParsedRequest> ahead() {
+    Collection<ParsedRequest> ahead() {
         return ahead;
     }
 
