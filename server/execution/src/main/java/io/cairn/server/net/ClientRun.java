@@ -228,7 +228,7 @@ final class ClientRun {
         try {
             for (int ran = 0; !mustWait(); ran++) {
                 // Run at least one command: this client's input may be what keeps the iteration from ending.
-                if (((ran >= RUN_AT_ONCE || (ran > 0 && loop.isTurnOver())) && isMoreDecoded())
+                if (((ran >= RUN_AT_ONCE || (ran > 0 && loop.isIterationOver())) && isMoreDecoded())
                         || (loop.isRunningReads() && isWriteNext())) {
                     beReady();
                     loop.readyLater(connection);

@@ -32,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves all connections of one event loop. Each iteration (a "turn" in the code) ends with a task that runs after all
+ * Serves all connections of one event loop. Each iteration ends with a task that runs after all
  * ready sockets have been read:
  *
  * <ol>
@@ -78,8 +78,8 @@ final class Loop {
     private final Clock clock;
     private final SingleThreadEventLoop eventLoop;
     private final Worker worker;
-    private final Runnable endOfTurn = this::endTurn;
-    private final Runnable nextTurn = this::scheduleEnd;
+    private final Runnable endOfIteration = this::endIteration;
+    private final Runnable nextIteration = this::scheduleEnd;
     private final RequestFetch fetching;
 
     private final Set<Connection> connections = new HashSet<>();
@@ -102,7 +102,7 @@ final class Loop {
     private long loggedMillis;
     private int uncommittedCommands;
     private long batchMillis;
-    private int turnCommands; // since the last end-of-iteration task began
+    private int iterationCommands; // since the last end-of-iteration task began
     private long busyNanos; // the worker's total at that time
     private long readyBytes; // of requests that are ready
     private long unsentBytes; // of replies in this batch
@@ -248,7 +248,7 @@ final class Loop {
     void ready(Connection connection) {
         add(ready, connection);
         if (readyBytes > MAX_ITERATION_BYTES) {
-            endTurn(); // otherwise many clients could fill the heap before the first request runs
+            endIteration(); // otherwise many clients could fill the heap before the first request runs
         }
     }
 
@@ -286,8 +286,9 @@ final class Loop {
      * Whether sockets must be read before further commands run. This is never the case while pending requests exceed
      * their size limit.
      */
-    boolean isTurnOver() {
-        return (turnCommands >= MAX_COMMANDS_PER_ITERATION || worker.busyNanos() - busyNanos >= MAX_ITERATION_NANOS)
+    boolean isIterationOver() {
+        return (iterationCommands >= MAX_COMMANDS_PER_ITERATION
+                        || worker.busyNanos() - busyNanos >= MAX_ITERATION_NANOS)
                 && readyBytes <= MAX_ITERATION_BYTES;
     }
 
@@ -304,7 +305,7 @@ final class Loop {
     /** Opens the batch for the next command, unless it is open already. */
     void beginBatch() {
         CommittableBatch batch = worker.batch();
-        if (turnCommands++ == 0 || !batch.isOpen()) {
+        if (iterationCommands++ == 0 || !batch.isOpen()) {
             batchMillis = clock.monotonicMillis();
         }
         if (!batch.isOpen()) {
@@ -366,14 +367,14 @@ final class Loop {
 
     /** Whether a run may begin. Each command must ask {@link #throttle} while any may be throttled. */
     boolean mayBeginRun() {
-        return !isTurnOver() && slowingMillis() == 0;
+        return !isIterationOver() && slowingMillis() == 0;
     }
 
     /** Counts a command of a run, and returns whether another may follow without a commit, a flush or a yield. */
     boolean answeredInRun(Connection connection) {
-        turnCommands++;
+        iterationCommands++;
         uncommittedCommands++;
-        return !isTurnOver() && !isCommitDue() && !hasLargeReplies(connection);
+        return !isIterationOver() && !isCommitDue() && !hasLargeReplies(connection);
     }
 
     /** Commits or flushes if the run that has just ended requires it. */
@@ -456,11 +457,11 @@ final class Loop {
     private void scheduleEnd() {
         if (!endScheduled) {
             endScheduled = true;
-            eventLoop.execute(endOfTurn);
+            eventLoop.execute(endOfIteration);
         }
     }
 
-    private void endTurn() {
+    private void endIteration() {
         endScheduled = true; // this call handles everything written or queued from here on
         try {
             runReady();
@@ -468,7 +469,7 @@ final class Loop {
             endScheduled = false;
             finishBatch();
             if (hasReady()) {
-                eventLoop.executeAfterEventLoopIteration(nextTurn); // the next iteration reads sockets first
+                eventLoop.executeAfterEventLoopIteration(nextIteration); // the next iteration reads sockets first
             }
         }
     }
@@ -481,14 +482,14 @@ final class Loop {
         if (!ready.isEmpty() && !worker.batch().isOpen()) {
             services.replicationOrder().beforeRequests();
         }
-        turnCommands = 0;
+        iterationCommands = 0;
         busyNanos = worker.busyNanos();
         try {
             fetching.beforeIteration(ready);
         } finally { // a failed prefetch must not stall the loop
             runReaders();
             boolean ranUnfinished = false;
-            while (hasReady() && !isTurnOver()) {
+            while (hasReady() && !isIterationOver()) {
                 if (ready.isEmpty() && unfinished.isEmpty()) {
                     runReaders();
                     continue;
@@ -498,7 +499,7 @@ final class Loop {
                 run((continues ? unfinished : ready).remove());
             }
             isUnfinishedDue = !ranUnfinished;
-            CommandRate.ofThisThread().add(turnCommands, batchMillis);
+            CommandRate.ofThisThread().add(iterationCommands, batchMillis);
         }
     }
 
@@ -510,7 +511,7 @@ final class Loop {
         commit();
         isRunningReads = true;
         try {
-            while (!readers.isEmpty() && !isTurnOver()) {
+            while (!readers.isEmpty() && !isIterationOver()) {
                 run(readers.remove());
             }
         } finally {

@@ -24,15 +24,15 @@ public final class Activity {
 
     private static final long REST_MILLIS = 1000;
 
-    private final LongAdder turns;
+    private final LongAdder iterations;
     private final List<Runnable> wakeUps = new CopyOnWriteArrayList<>();
     private volatile boolean rests;
     private long seenTurns; // guarded by this, like seenNanos
     private long seenNanos = Stopwatch.nanos();
 
-    /** Clients count as active while {@code turns} increases. */
-    Activity(LongAdder turns) {
-        this.turns = turns;
+    /** Clients count as active while {@code iterations} increases. */
+    Activity(LongAdder iterations) {
+        this.iterations = iterations;
     }
 
     /** Must be called when a client has connected or been served, after the loop iteration has been counted. */
@@ -49,13 +49,13 @@ public final class Activity {
     }
 
     private synchronized void sample() {
-        long now = turns.sum();
+        long now = iterations.sum();
         if (now != seenTurns) {
             seenTurns = now;
             seenNanos = Stopwatch.nanos();
         } else if (!rests && Stopwatch.nanos() - seenNanos > TimeUnit.MILLISECONDS.toNanos(REST_MILLIS)) {
             rests = true;
-            if (turns.sum() != now) {
+            if (iterations.sum() != now) {
                 noted(); // a request arrived before the idle flag was visible
             }
         }

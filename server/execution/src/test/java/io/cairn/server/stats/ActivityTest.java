@@ -10,8 +10,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ActivityTest {
-    private final LongAdder turns = new LongAdder();
-    private final Activity activity = new Activity(turns);
+    private final LongAdder iterations = new LongAdder();
+    private final Activity activity = new Activity(iterations);
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
     private final SynchronousQueue<Long> periods = new SynchronousQueue<>();
 
@@ -24,7 +24,7 @@ class ActivityTest {
     void idlesUntilAClientSendsARequest() throws InterruptedException {
         activity.repeat(thread, () -> false, this::tell);
         awaitRest();
-        turns.increment();
+        iterations.increment();
         activity.noted();
         assertEquals(Activity.TICK_MILLIS, activity.periodMillis());
         periods.take();
