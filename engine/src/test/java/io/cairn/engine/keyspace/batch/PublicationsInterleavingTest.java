@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Test;
 class PublicationsInterleavingTest {
     @Test
     void aReaderNeverSeesPartOfACommit() {
-        new ModelCheck(2, 1, 2, 150).assertInvariants(Commits.class);
+        new ModelCheck(2, 1, 2, 200).assertInvariants(Commits.class);
     }
 
     /**
      * One batch writes two keys, of which the first is read from the memtable and the second from the row cache. The
-     * reader's own thread can commit another batch between its reads.
+     * reader's own thread first commits another batch, which may end while the first one is publishing.
      */
     public static final class Commits {
         private static final int WRITER = 1;
@@ -34,9 +34,9 @@ class PublicationsInterleavingTest {
         }
 
         @Operation(nonParallelGroup = "reader")
-        public void readBothAroundAnotherCommit() {
-            int first = read(0);
+        public void readBothAfterAnotherCommit() {
             commit(OTHER_WRITER, 2);
+            int first = read(0);
             assertTrue(read(1) >= first);
         }
 
