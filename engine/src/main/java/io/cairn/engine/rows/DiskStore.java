@@ -24,7 +24,7 @@ public interface DiskStore extends RowStore {
      */
     void writeExceptRowCache(RowBatch batch);
 
-    /** Completes {@link #writeExceptRowCache}. It does nothing if that has failed or was not called. */
+    /** Completes {@link #writeExceptRowCache}. Call it after a failure too; it does nothing if no row was written. */
     void updateRowCache(RowBatch batch);
 
     /** Waits until the row cache has all batches that have been written. */

@@ -389,7 +389,7 @@ public final class RowCache implements CommitListener {
             applier.splitsRows = kind == Kind.METAS && batch.splitsRows();
             changes.visit(applier);
         } catch (RuntimeException | Error e) {
-            completeVersions.abandon(); // it is now unknown which rows are missing
+            rows.clear(); // any row of this batch may be outdated or missing, also in the other kinds
             throw e;
         } finally {
             writeLock.unlock();

@@ -247,8 +247,11 @@ public final class RocksRowStore implements DiskStore {
         writing.lock();
         try {
             cacheUpdates.await(); // this caller need not have locked its rows
-            writeExceptRowCache(batch);
-            updateRowCache(batch);
+            try {
+                writeExceptRowCache(batch);
+            } finally {
+                updateRowCache(batch);
+            }
         } finally {
             writing.unlock();
         }
@@ -266,9 +269,9 @@ public final class RocksRowStore implements DiskStore {
         try {
             reader.requireOpen();
             buffer.add(changes);
-            caches.committed(changes);
-            cacheUpdates.begin();
+            cacheUpdates.begin(); // the row cache needs these rows even if another cache fails
             changes.awaitsRowCache(true);
+            caches.committed(changes);
         } finally {
             writing.unlock();
         }

@@ -16,6 +16,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -156,6 +157,25 @@ class CacheUpdateTest {
         keyspace.awaitCommit();
         assertEquals(2, read(batch(), "a"));
         assertEquals(2, read(batch(), "b"));
+    }
+
+    /** The key filter asserts that a replaced key exists, which stands in for running out of memory. */
+    @Test
+    void theRowCacheGetsABatchAtWhichAnotherCacheFails(@TempDir Path other) {
+        byte[] key = bytes("a");
+        int hash = KeyHash.of(0, key);
+        try (RocksRowStore store =
+                RocksRowStore.open(other, RocksOptions.small().withRowCacheBytes(32 << 20))) {
+            RowBatch rows = store.newBatch();
+            rows.putMeta(hash, 0, key, row(1, SHORT));
+            store.write(rows);
+            rows.clear();
+            rows.putMeta(hash, 0, key, row(2, SHORT));
+            rows.replaceMeta(KeyHash.of(0, bytes("unknown")), 0, bytes("unknown"), row(2, SHORT));
+            assertThrows(AssertionError.class, () -> store.write(rows));
+            store.awaitRowCache();
+            assertEquals(2, number(store.meta(hash, 0, key, ReadOptions.DISK)));
+        }
     }
 
     /**

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeyHash;
@@ -48,6 +49,19 @@ class RowCacheTest {
         assertEquals("a much longer row than there was before", find(1, "a"));
         put(1, "a", "");
         assertEquals("", find(1, "a"));
+    }
+
+    @Test
+    @SuppressWarnings("NullAway") // the missing key makes the update fail
+    void anUpdateThatFailsHalfwayLeavesNoOutdatedRow() {
+        put(1, "a", "old");
+        BatchRows failing = new BatchRows();
+        failing.of(Family.META).add(0, 1, null, bytes("row"));
+        failing.putMeta(hash(1, "a"), 1, bytes("a"), bytes("new"));
+        assertThrows(NullPointerException.class, () -> cache.committed(failing));
+        assertSame(RowCache.MISS, raw(1, "a"));
+        put(1, "a", "later");
+        assertEquals("later", find(1, "a"));
     }
 
     @Test
