@@ -11,8 +11,8 @@ import org.rocksdb.MutableColumnFamilyOptionsInterface;
  *
  * @param configured the options of the column family, which have the lowest targets
  * @param baseBytes the size at which level 0 is compacted, and the lowest target size of the base level below it
- * @param filesPerFlush the factor for the limits on level 0 files. The files of one flush do not overlap, so together
- *     they cost a read as much as one.
+ * @param filesPerFlush the factor for the limits on level 0 files. The files of one flush do not overlap, so a point
+ *     read checks only one of them. A cursor still seeks in each.
  */
 record LevelTargets(ColumnFamilyOptions configured, long baseBytes, int filesPerFlush) {
     /** The only column family whose base size is raised. */

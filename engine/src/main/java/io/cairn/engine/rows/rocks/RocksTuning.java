@@ -298,18 +298,24 @@ public final class RocksTuning implements AutoCloseable {
 
     /**
      * The compaction read-ahead size per input file. With direct reads it counts as process memory, and each
-     * subcompaction reads all files of level 0 at once. Together they need at most half as much as the block cache.
+     * subcompaction reads all files of level 0 at once. Together they need at most half as much as the block cache,
+     * unless that would leave a file less than 16 KiB.
      */
     private long compactionReadaheadBytes() {
-        int files = SUBCOMPACTIONS * LEVEL_0_MAX_FILES * options.flushThreads();
-        return Math.min(2 << 20, Math.max(64 << 10, options.blockCacheBytes() / 2 / files));
+        int files = subcompactions() * LEVEL_0_MAX_FILES * (purpose == Purpose.LIVE ? options.flushThreads() : 1);
+        return Math.min(2 << 20, Math.max(16 << 10, options.blockCacheBytes() / 2 / files));
+    }
+
+    private int subcompactions() {
+        int jobs = options.backgroundJobs();
+        return purpose == Purpose.BULK_LOAD ? jobs : Math.min(SUBCOMPACTIONS, jobs);
     }
 
     private DBOptions database() {
         Properties names = new Properties();
         OptionString configured = new OptionString(options.databaseOptions());
         set(names, "max_background_jobs", options.backgroundJobs());
-        set(names, "max_subcompactions", Math.min(SUBCOMPACTIONS, options.backgroundJobs()));
+        set(names, "max_subcompactions", subcompactions());
         set(names, "max_open_files", options.maxOpenFiles());
         set(names, "use_direct_reads", options.directReads() == DirectReads.YES);
         // RocksDB refuses direct I/O together with memory-mapped files.
@@ -328,7 +334,6 @@ public final class RocksTuning implements AutoCloseable {
         set(names, "enable_write_thread_adaptive_yield", false);
         if (purpose == Purpose.BULK_LOAD) {
             set(names, "max_background_jobs", Math.max(8, options.backgroundJobs()));
-            set(names, "max_subcompactions", options.backgroundJobs());
         }
         configured.addTo(names);
         DBOptions created;

@@ -227,6 +227,20 @@ class DividedFlushTest {
         model.checkValueRows(store);
     }
 
+    @ParameterizedTest
+    @CsvSource({"LIVE, 1, 1", "LIVE, 8, 8", "BULK_LOAD, 4, 1"})
+    void readAheadOfAFullLevel0FitsIntoHalfTheBlockCache(RocksTuning.Purpose purpose, int threads, int filesPerFlush) {
+        MemoryBudget budget = MemoryBudget.of(0, new MachineMemory(1L << 30, 1L << 30), 100 << 20);
+        RocksOptions options = RocksOptions.defaults(budget, 2, -1).withFlushThreads(threads);
+        try (RocksTuning tuning = new RocksTuning(options, purpose)) {
+            long bytes = tuning.databaseOptions().compactionReadaheadSize()
+                    * tuning.databaseOptions().maxSubcompactions()
+                    * 96
+                    * filesPerFlush;
+            assertTrue(bytes <= options.blockCacheBytes() / 2, bytes + " of " + options.blockCacheBytes());
+        }
+    }
+
     @Test
     void theLimitsOfLevel0CountFlushes() throws RocksDBException, IOException {
         store.close();

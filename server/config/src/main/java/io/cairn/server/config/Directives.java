@@ -263,7 +263,8 @@ public final class Directives {
                     + " data is larger than memory at startup.");
     public static final Directive ROCKS_FAMILY_OPTIONS = ROCKSDB.directive(Kind.TEXT, "rocksdb-family-options", "")
             .fixed()
-            .doc("Additional column family options, as a RocksDB option string: name=value;name=value.");
+            .doc("Additional column family options, as a RocksDB option string: name=value;name=value. The triggers"
+                    + " for level 0 count flushes, each of which can write several files.");
     public static final Directive ROCKS_DATABASE_OPTIONS = ROCKSDB.directive(Kind.TEXT, "rocksdb-database-options", "")
             .fixed()
             .doc("Additional database options, as a RocksDB option string: name=value;name=value.");
