@@ -52,14 +52,17 @@ public final class SimpleRun {
         this.client = client;
     }
 
-    /** Notes that the worker has executed a command of the client. It must be called before the batch commits. */
-    public void executed(CommandTable.Entry entry, Reply reply) {
-        if (!entry.isSimple() || reply instanceof Reply.Error) {
+    /** Notes that a command is about to pass admission, which counts only until the open batch commits. */
+    public void admitting() {
+        if (cycle != batch.cycle()) {
+            cycle = batch.cycle();
             reset();
-            return;
         }
-        admittedKinds = (cycle == batch.cycle() ? admittedKinds : 0) | kind(entry);
-        cycle = batch.cycle();
+    }
+
+    /** Notes that the worker has executed that command. */
+    public void executed(CommandTable.Entry entry, Reply reply) {
+        admittedKinds = entry.isSimple() && !(reply instanceof Reply.Error) ? admittedKinds | kind(entry) : 0;
     }
 
     /** Forgets all admissions, because the client was refused, or has new requests. */

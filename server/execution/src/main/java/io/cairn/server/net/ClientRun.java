@@ -346,6 +346,7 @@ final class ClientRun {
         session.active(
                 loop.batchMillis(),
                 entry == null ? Session.NO_COMMAND : entry.command().name());
+        simpleRun.admitting();
         Reply answer = loop.services().admission().answer(worker.batch(), session, entry, args);
         if (entry == null && ParsedRequest.isHttp(args)) {
             LOG.warn(

@@ -326,6 +326,18 @@ final class SimpleRunIT {
         assertEquals(":1 :1 -OOM :1", brief(client, "DEL k1;DEL k2;SET k3 w;DEL k4"));
     }
 
+    /** A write to a tracked key has a batch of its own, which the next command commits after its own admission. */
+    @Test
+    void anAdmissionDoesNotOutliveItsBatch() throws IOException {
+        for (int i = 0; i < 20; i++) { // The first rounds may be too slow for runs.
+            pipeline(admin, "CONFIG SET maxmemory 0;DEL large a b");
+            pipeline(client, "HELLO 3;CLIENT TRACKING ON NOLOOP;GET large");
+            pipeline(admin, "CONFIG SET maxmemory " + (number("memory", "used_memory_dataset:([0-9]+)") + 1000));
+            List<String> replies = pipeline(client, "SET large " + "v".repeat(1800) + ";SET a v;SET b v");
+            assertTrue(replies.get(0).equals(OK) && replies.get(2).startsWith("-OOM"), replies::toString);
+        }
+    }
+
     @Test
     void aPauseHoldsTheWritesThatFollowARun() throws IOException {
         send(client, "SET a 1;SET b 1;CLIENT PAUSE 10000000 WRITE;GET k1;GET k2;SET k3 w;SET k4 w;GET k4");
