@@ -428,9 +428,9 @@ final class SimpleRunIT {
     @Test
     void aSubscriberGetsEachOfItsEventsDirectlyAfterTheReply() throws IOException {
         pipeline(client, "HELLO 3;CONFIG SET notify-keyspace-events K$;SUBSCRIBE __keyspace@0__:k2");
-        send(client, "SET k1 w;SET k2 w;SET k3 w");
+        send(client, "SETNX k1 w;SET k2 w;SET k3 w"); // The first has no event, so its batch stays open.
         assertEquals(
-                "++>+",
+                ":+>+",
                 replies(client, 4).stream().map(reply -> reply.substring(0, 1)).collect(Collectors.joining()));
     }
 
