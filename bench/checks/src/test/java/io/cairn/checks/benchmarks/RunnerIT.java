@@ -49,6 +49,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void drawsThroughputAgainstEventLoops() throws Exception {
         String printed = run("event-loops --loops 1,3 --keys 1000 --clients 2 --warmup 0 --seconds 0.3 --rounds 1");
         assertEquals(2, count(printed, "\n  1 +[1-9][0-9,]* +1\\.00 .*\n  3 +[1-9]"), printed); // for SET and GET
