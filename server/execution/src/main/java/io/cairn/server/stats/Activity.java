@@ -27,7 +27,7 @@ public final class Activity {
     private final LongAdder iterations;
     private final List<Runnable> wakeUps = new CopyOnWriteArrayList<>();
     private volatile boolean rests;
-    private long seenTurns; // guarded by this, like seenNanos
+    private long seenIterations; // guarded by this, like seenNanos
     private long seenNanos = Stopwatch.nanos();
 
     /** Clients count as active while {@code iterations} increases. */
@@ -50,8 +50,8 @@ public final class Activity {
 
     private synchronized void sample() {
         long now = iterations.sum();
-        if (now != seenTurns) {
-            seenTurns = now;
+        if (now != seenIterations) {
+            seenIterations = now;
             seenNanos = Stopwatch.nanos();
         } else if (!rests && Stopwatch.nanos() - seenNanos > TimeUnit.MILLISECONDS.toNanos(REST_MILLIS)) {
             rests = true;
