@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 
 /**
  * Adds flushed memtables and new SST files to RocksDB, and updates what depends on RocksDB's rows: the gaps that cursors
- * skip, the write rate that compaction allows, and the copies that a salvage needs.
+ * skip, the cached blocks of scores, the write rate that compaction allows, and the copies that a salvage needs.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -39,6 +39,7 @@ final class FlushTarget implements WriteBuffer.Target {
     private final BackgroundErrors backgroundErrors;
     private final MemoryPool pool;
     private final PendingCacheUpdates cacheUpdates;
+    private final ScoreBlockLoader scoreBlocks;
     private final ReentrantLock ingesting = new ReentrantLock(); // keeps the state copy out of a flush
     private final Gaps[] gaps =
             Stream.generate(Gaps::new).limit(Family.values().length).toArray(Gaps[]::new);
@@ -51,7 +52,8 @@ final class FlushTarget implements WriteBuffer.Target {
             StateCopy stateCopy,
             BackgroundErrors backgroundErrors,
             MemoryPool pool,
-            PendingCacheUpdates cacheUpdates) {
+            PendingCacheUpdates cacheUpdates,
+            ScoreBlockLoader scoreBlocks) {
         this.files = files;
         this.pacer = pacer;
         this.manifestCopy = manifestCopy;
@@ -59,6 +61,7 @@ final class FlushTarget implements WriteBuffer.Target {
         this.backgroundErrors = backgroundErrors;
         this.pool = pool;
         this.cacheUpdates = cacheUpdates;
+        this.scoreBlocks = scoreBlocks;
     }
 
     /** Returns the key ranges of a column family in which RocksDB has no live rows. */
@@ -93,6 +96,7 @@ final class FlushTarget implements WriteBuffer.Target {
             splitGaps(memtable.table(family));
         }
         pacer.flushed(memtable);
+        scoreBlocks.flushed(memtable.table(Family.SCORES));
     }
 
     @Override

@@ -1,0 +1,85 @@
+package io.cairn.engine.rows.disk;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadPool;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.engine.rows.buffer.SortedRun;
+import io.cairn.engine.rows.buffer.Table;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.engine.rows.rocks.RocksOptions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Loads newly flushed blocks of {@link Family#SCORES} into the block cache, as long as that column family is small
+ * enough to stay there.
+ *
+ * <p>The row cache keeps written keys and elements, but scores are read by cursors. After a flush, the cursors of a busy
+ * sorted set would miss each new block once, and every miss sends a command to a disk thread and repeats its scan.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class ScoreBlockLoader {
+    private static final Logger LOG = LoggerFactory.getLogger(ScoreBlockLoader.class);
+
+    /** A flush of fewer rows causes too few misses to matter. */
+    static final int MIN_ROWS = 1 << 15;
+
+    /** The divisor of the block cache size that limits the compressed size of the column family. */
+    private static final int CACHE_SHARE = 8;
+
+    private final RocksDatabase database;
+    private final ReadPool pool;
+    private final AtomicBoolean isLoading = new AtomicBoolean();
+
+    ScoreBlockLoader(RocksDatabase database, ReadPool pool) {
+        this.database = database;
+        this.pool = pool;
+    }
+
+    /** Starts loading the blocks of a table that RocksDB has received, unless an earlier load is in progress. */
+    void flushed(Table scores) {
+        RocksOptions options = database.tuning().options();
+        if (scores.size() < MIN_ROWS
+                || isLoading.get()
+                || Math.max(scores.bytes(), database.bytes(Family.SCORES)) > options.blockCacheBytes() / CACHE_SHARE) {
+            return;
+        }
+        List<byte[]> keys = sample(scores.sorted(List.of()), options.blockBytes() / 2);
+        pool.threads().add(() -> load(keys), Math.max(1, pool.threads().limit())); // clients share the pool
+    }
+
+    /** Returns a key for each interval of bytes. A seek to a deleted key would have to skip tombstones. */
+    private static List<byte[]> sample(SortedRun rows, int intervalBytes) {
+        List<byte[]> keys = new ArrayList<>();
+        long bytes = intervalBytes;
+        for (rows.seekToFirst(); rows.valid(); rows.next()) {
+            int valueBytes = rows.valueBytes();
+            bytes += rows.keyBytes() + Math.max(0, valueBytes);
+            if (bytes >= intervalBytes && valueBytes >= 0) {
+                keys.add(rows.key());
+                bytes = 0;
+            }
+        }
+        return keys;
+    }
+
+    /** A seek also loads a block of each lower level, which a compaction may have rewritten. */
+    private void load(List<byte[]> keys) {
+        isLoading.set(true);
+        try (RowCursor rows =
+                database.cursor(Family.SCORES, new byte[0], null, ReadOptions.DISK, RocksDatabase.SKIPPED_MAX)) {
+            keys.forEach(rows::seek);
+        } catch (StorageException | WouldBlockException e) {
+            LOG.debug("stopped loading flushed blocks; a command that reads them reports any real error", e);
+        } finally {
+            isLoading.set(false);
+        }
+    }
+}
