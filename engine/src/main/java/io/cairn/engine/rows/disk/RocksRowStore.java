@@ -98,8 +98,15 @@ public final class RocksRowStore implements DiskStore {
         this.manifestCopy = new ManifestCopy(database, directory);
         this.backgroundErrors = new BackgroundErrors(database, directory, options);
         StateCopy stateCopy = new StateCopy(database, directory);
-        this.target =
-                new FlushTarget(files, pacer, manifestCopy, stateCopy, backgroundErrors, options.pool(), cacheUpdates, new ScoreBlockLoader(database, readPool));
+        this.target = new FlushTarget(
+                files,
+                pacer,
+                manifestCopy,
+                stateCopy,
+                backgroundErrors,
+                options.pool(),
+                cacheUpdates,
+                new ScoreBlockLoader(database, readPool));
         this.buffer = new WriteBuffer(target, options.writeBufferBytes(), directory, files.flushedFrame());
         this.idle = new IdleCompactor(database, writer, buffer, options);
         this.tables = new TableSizes(directory);

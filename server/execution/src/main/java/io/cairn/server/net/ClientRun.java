@@ -105,9 +105,8 @@ final class ClientRun {
 
     private List<Request> offloaded = List.of();
     private boolean wasThrottled; // exempts the next command from throttling
-    private boolean mayReturn; // the offloaded commands can run on this loop once their rows are cached
-    private boolean wasPrefetched; // the next command has returned from the pool
-    private boolean hasReturned; // the decoded commands have returned from the pool, and do not do so again
+    private boolean mayReturn; // the offloaded commands can run on this loop once their rows are cached, but only once
+    private int offloadedBefore; // how many of them have been on the pool, and are counted
     private @Nullable Runnable early; // a deferred reply that arrived before the command returned from the pool
     private final Queue<Runnable> between = new ArrayDeque<>(0); // run when the session returns from the pool
 
@@ -325,7 +324,6 @@ final class ClientRun {
     /** Returns the next request without taking it, or null if it is incomplete or malformed. */
     private @Nullable ParsedRequest peek() {
         if (!requestQueue.isDecoded()) {
-            hasReturned = false;
             boolean isLarge = requestQueue.decoder().allowedBytes() > 0;
             requestQueue.lookAhead(connection.session().isAuthenticated());
             reservation.noteShare(isLarge);
@@ -363,7 +361,6 @@ final class ClientRun {
     }
 
     private void refuse(CommandTable.@Nullable Entry entry, Reply answer) {
-        wasPrefetched = false;
         simpleRun.reset();
         if (answer instanceof Reply.Error error) {
             loop.counters().error(error.text());
@@ -380,7 +377,7 @@ final class ClientRun {
     private void run(CommandTable.Entry entry, byte[][] args) {
         Session session = connection.session();
         Need missing = loop.services().pause().hold(worker.batch(), session, entry, args);
-        if (missing == null && !wasThrottled && !wasPrefetched) {
+        if (missing == null && !wasThrottled && requestQueue.returned() == 0) {
             missing = loop.throttle(entry);
         }
         wasThrottled = false;
@@ -395,10 +392,10 @@ final class ClientRun {
         if (missing == null) {
             reply = worker.run(session, entry, args, List.of());
             missing = worker.need();
-            mayReturn = !hasReturned && (missing == Need.Place.DISK || missing instanceof BlockingBatch);
+            mayReturn =
+                    requestQueue.returned() == 0 && (missing == Need.Place.DISK || missing instanceof BlockingBatch);
         }
         if (reply != null) {
-            wasPrefetched = false;
             simpleRun.executed(entry, reply);
             answer(entry, reply);
         } else {
@@ -522,6 +519,7 @@ final class ClientRun {
         state = State.SUBMITTING;
         offloaded = new ArrayList<>();
         offloaded.add(request);
+        offloadedBefore = requestQueue.returned();
         loop.offload(this);
         if (request.entry().isPlain()) {
             follow();
@@ -563,7 +561,7 @@ final class ClientRun {
         state = State.SUBMITTED;
         List<Request> requests = offloaded;
         offloaded = List.of();
-        loop.counters().commandsOffLoop.add(requests.size() - (wasPrefetched ? 1 : 0));
+        loop.counters().commandsOffLoop.add(requests.size() - Math.min(requests.size(), offloadedBefore));
         boolean writes = requests.stream().anyMatch(each -> requirements.mayChange(each.entry()));
         Scheduler scheduler = loop.services().scheduler();
         Completion completion = (replies, upTo, left, missing) ->
@@ -586,10 +584,11 @@ final class ClientRun {
         if (isRetry) {
             sameRequest();
         }
-        wasPrefetched = missing == Completion.PREFETCHED;
-        hasReturned = wasPrefetched;
         for (int i = left.size() - 1; i >= 0; i--) {
             putBack(left.get(i));
+        }
+        if (missing == Completion.PREFETCHED) {
+            requestQueue.markReturned(left.size());
         }
         reservation.returnedFromPool(!left.isEmpty(), isRetry, missing);
         loop.messages().handFirst();

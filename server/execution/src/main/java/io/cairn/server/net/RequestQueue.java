@@ -38,6 +38,7 @@ final class RequestQueue {
 
     private final ArrayDeque<ParsedRequest> ahead = new ArrayDeque<>();
     private long aheadBytes;
+    private int returned;
     private @Nullable ProtocolException error; // follows the decoded requests
 
     private byte[] front = NOTHING; // the first undecoded bytes
@@ -212,6 +213,7 @@ final class RequestQueue {
         ParsedRequest request = ahead.pollFirst();
         if (request != null) {
             aheadBytes -= request.heapBytes();
+            returned = Math.max(0, returned - 1);
             return;
         }
         ProtocolException pending = error;
@@ -225,6 +227,17 @@ final class RequestQueue {
     void putBack(ParsedRequest request) {
         aheadBytes += request.heapBytes();
         ahead.addFirst(request);
+        returned += returned > 0 ? 1 : 0;
+    }
+
+    /** Records that the next {@code count} requests have returned from the pool after a prefetch. */
+    void markReturned(int count) {
+        returned = count + 1;
+    }
+
+    /** The number of requests that have returned from the pool, counted from the one that was taken last. */
+    int returned() {
+        return returned;
     }
 
     /** Number of decoded requests. */

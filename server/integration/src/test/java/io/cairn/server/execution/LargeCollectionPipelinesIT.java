@@ -139,6 +139,7 @@ final class LargeCollectionPipelinesIT {
         }
         client.succeed("COPY", "source", "key"); // no range of the copy is cached
         flush();
+        long offLoop = statistic("stats", "commands_off_loop");
         AtomicInteger reads = new AtomicInteger();
         AtomicInteger hitsLeft = new AtomicInteger();
         DiskReads.injectFaults(mode -> {
@@ -155,5 +156,6 @@ final class LargeCollectionPipelinesIT {
         assertEquals(
                 ranks, pipeline(ranks.stream().map(rank -> "ZRANK key m" + rank).toList()));
         assertTrue(reads.get() >= commands / 2 && reads.get() <= 8 * commands, reads + " reads");
+        assertEquals(commands, statistic("stats", "commands_off_loop") - offLoop);
     }
 }
