@@ -99,7 +99,10 @@ public interface RowStore extends RowView, RowSink {
      */
     int touchMetas(int namespace, int[] hashes, int count);
 
-    /** Like {@link #touchMetas}, for the ROWS rows of a version. The hashes are the {@link RowHash} of the row keys. */
+    /**
+     * Like {@link #touchMetas}, for the ROWS rows of a committed set, hash or sorted set, which a store that is warming
+     * its cache then loads first. The hashes are the {@link RowHash} of the row keys.
+     */
     default int touchElements(long version, int[] hashes, int count) {
         return 0;
     }

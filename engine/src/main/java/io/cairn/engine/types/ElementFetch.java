@@ -85,10 +85,13 @@ public final class ElementFetch {
         RowStore store = keyspace.store();
         int namespace = keyspace.state().namespace(db, key);
         byte[] meta = store.peekPrefix(KeyHash.of(namespace, key), namespace, key, META_BYTES);
-        if (meta == null || !MetaRow.inRows(meta) || ElementRows.count(meta) < MIN_COLLECTION_SIZE) {
+        if (meta == null) {
             return;
         }
-        long version = MetaRow.version(meta);
+        long version = MetaRow.versionOfElements(meta);
+        if (version < 0 || ElementRows.count(meta) < MIN_COLLECTION_SIZE) {
+            return;
+        }
         for (int i = 0; i < count; i++) {
             hashes[i] = RowHash.of(ElementRows.key(version, elements[i]));
         }

@@ -553,6 +553,16 @@ public final class RowCache implements CommitListener {
 
     // ---- statistics
 
+    /** The number of lookups that have found a row, or that it is absent. */
+    public long hits() {
+        return hits.sum();
+    }
+
+    /** The number of all other lookups. */
+    public long misses() {
+        return misses.sum();
+    }
+
     void stats(Map<String, Long> stats, long capacityBytes) {
         String name = kind.statsName;
         stats.put(name + "_hits", hits.sum());

@@ -5,9 +5,12 @@ import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.HotRows;
 import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.rocks.KeyRanges;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.platform.threads.Threads;
+import io.cairn.platform.time.Stopwatch;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,7 +18,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import java.util.function.BiPredicate;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,8 +29,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides what {@link CacheWarmer} reads after the store is opened. If all data fits into the row cache, that is
  * everything. Otherwise it is first the rows that were hot before, of which this class keeps a hint in the file
- * {@code HOT_ROWS}. Column families are scanned in several key ranges at once. While a short refill loads all data,
- * {@link MissThrottle} leaves it the CPUs.
+ * {@code HOT_ROWS}.
+ *
+ * <p>The keys, and each large collection in the order of the {@link CollectionQueue}, are scanned in several key ranges
+ * at once. While a short refill loads all data, {@link MissThrottle} leaves it the CPUs.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -53,20 +60,25 @@ final class CacheRefill {
     private final CachedRows cache;
     private final KeyFilter filter;
     private final Lock writing;
-    private final Supplier<CacheWarmer> warmers;
+    private final Function<Predicate<Family>, CacheWarmer> warmers;
+    private final CollectionQueue collections = new CollectionQueue();
     private final MissThrottle misses;
     private final Path hint;
     private volatile @Nullable Thread thread;
+    private volatile int scanThreads = WarmupPace.THREADS;
     private long lastSaveMillis = Long.MIN_VALUE;
 
-    /** @param writing the lock that every commit holds */
+    /**
+     * @param writing the lock that every commit holds
+     * @param warmers creates a warmer, given the column families whose scans are dispensable at any moment
+     */
     CacheRefill(
             RocksDatabase database,
             Path directory,
             CachedRows cache,
             KeyFilter filter,
             Lock writing,
-            Supplier<CacheWarmer> warmers,
+            Function<Predicate<Family>, CacheWarmer> warmers,
             MissThrottle misses) {
         this.misses = misses;
         this.database = database;
@@ -84,15 +96,22 @@ final class CacheRefill {
         }
     }
 
-    private static Thread started(Runnable work) {
-        return Threads.startDaemon("cache-refill", () -> {
-            try {
-                work.run();
-            } catch (RuntimeException | Error e) {
-                // Either the store was closed, or a later read of these rows reports the same error.
-                LOG.debug("cache warm-up stopped; the cache is filled on demand", e);
-            }
-        });
+    private Thread started(Runnable work) {
+        return Threads.startDaemon(
+                "cache-refill",
+                () -> runOrLog(() -> {
+                    database.disablePerfCounters();
+                    work.run();
+                }));
+    }
+
+    private static void runOrLog(Runnable work) {
+        try {
+            work.run();
+        } catch (RuntimeException | Error e) {
+            // Either the store was closed, or a later read of these rows reports the same error.
+            LOG.debug("cache warm-up stopped; the cache is filled on demand", e);
+        }
     }
 
     boolean isRunning() {
@@ -100,41 +119,76 @@ final class CacheRefill {
         return running != null && running.isAlive();
     }
 
+    /** Loads the elements of a set, hash or sorted set next, because clients are using it. It does not block. */
+    void request(long version) {
+        collections.request(version);
+    }
+
     private void run(ToLongFunction<byte[]> versionOfElements) {
+        RowCache keys = cache.of(RowCache.Kind.METAS);
+        RowCache elements = cache.of(RowCache.Kind.ELEMENTS);
+        RefillDemand demand = new RefillDemand(keys, elements, collections::isServingRequest, Stopwatch::nanos);
+        CacheWarmer warmer = warmers.apply(demand::isDispensable);
+        Thread loader = null;
+        boolean hasAllKeys = false;
         try {
-            load(versionOfElements);
+            prepare(warmer);
+            loader = started(() -> loadCollections(warmer, elements));
+            boolean withValues = fits(Family.META, Family.VALUES);
+            Consumer<byte[]> found = row -> collections.add(versionOfElements.applyAsLong(row));
+            hasAllKeys = fits(Family.META)
+                    && scan(Family.META, (from, to) -> warmer.keys(from, to, keys, filter, withValues, found));
         } finally {
+            completeFilter(hasAllKeys);
+            collections.keysEnded();
+            if (loader != null) {
+                Threads.join(loader);
+            }
+            collections.close();
             misses.end();
         }
     }
 
-    private void load(ToLongFunction<byte[]> versionOfElements) {
-        CacheWarmer warmer = warmers.get();
-        RowCache keys = cache.of(RowCache.Kind.METAS);
-        boolean hasAllKeys = false;
+    private void prepare(CacheWarmer warmer) {
+        cache.takeFreeMemory();
+        if (!fitsCompletely()) {
+            warmHotRows(warmer);
+            return;
+        }
+        collections.acceptRequests();
+        if (isShort()) {
+            // Further threads would only delay the JIT compiler, for whose code they are waiting.
+            scanThreads = Math.min(scanThreads, Runtime.getRuntime().availableProcessors());
+            misses.begin();
+        }
+    }
+
+    private void completeFilter(boolean hasAllKeys) {
+        writing.lock();
         try {
-            cache.takeFreeMemory();
-            if (!fitsCompletely()) {
-                warmHotRows(warmer);
-            } else if (isShort()) {
-                misses.begin();
-            }
-            boolean withValues = fits(Family.META, Family.VALUES);
-            hasAllKeys = fits(Family.META)
-                    && scan(
-                            Family.META,
-                            (from, to) -> warmer.keys(from, to, keys, filter, withValues, versionOfElements));
+            filter.complete(hasAllKeys);
         } finally {
-            writing.lock();
-            try {
-                filter.complete(hasAllKeys);
-            } finally {
-                writing.unlock();
-            }
+            writing.unlock();
         }
-        if (fits(Family.ROWS)) {
-            warmer.elements(cache.of(RowCache.Kind.ELEMENTS));
+    }
+
+    /** Loads collections until the cache is full. */
+    private void loadCollections(CacheWarmer warmer, RowCache elements) {
+        for (boolean hasRoom = fits(Family.ROWS); hasRoom; ) {
+            long version = collections.take();
+            hasRoom = version != CollectionQueue.END
+                    && elements.complete(
+                            version,
+                            () -> scan(
+                                    Family.ROWS,
+                                    firstKey(version),
+                                    firstKey(version + 1),
+                                    (from, to) -> warmer.elements(from, to, elements)));
         }
+    }
+
+    private static byte[] firstKey(long version) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(version).array();
     }
 
     private boolean isShort() {
@@ -186,21 +240,28 @@ final class CacheRefill {
                 && database.blobBytes(family) <= database.tuning().options().workBytes();
     }
 
-    /** Scans a column family in parallel ranges, and returns whether all of them were completed. */
-    private boolean scan(Family family, BiPredicate<byte[], byte @Nullable []> range) {
-        List<byte[]> splits = database.splitKeys(family, WarmupPace.THREADS);
+    private boolean scan(Family family, BiPredicate<byte[], byte @Nullable []> part) {
+        return scan(family, new byte[0], null, part);
+    }
+
+    /** Scans a range in parallel parts, the last one on this thread, and returns whether all of them were completed. */
+    private boolean scan(
+            Family family, byte[] from, byte @Nullable [] to, BiPredicate<byte[], byte @Nullable []> part) {
+        List<byte[]> starts = new ArrayList<>(List.of(from));
+        runOrLog(() -> starts.addAll(KeyRanges.boundaries(database, family, from, to, scanThreads)));
         List<Thread> threads = new ArrayList<>();
         AtomicInteger completed = new AtomicInteger();
         try {
-            for (int i = 0; i <= splits.size(); i++) {
-                byte[] from = i == 0 ? new byte[0] : splits.get(i - 1);
-                byte[] to = i == splits.size() ? null : splits.get(i);
-                threads.add(started(() -> completed.addAndGet(range.test(from, to) ? 1 : 0)));
+            for (int i = 1; i < starts.size(); i++) {
+                byte[] low = starts.get(i - 1);
+                byte[] high = starts.get(i);
+                threads.add(started(() -> completed.addAndGet(part.test(low, high) ? 1 : 0)));
             }
+            runOrLog(() -> completed.addAndGet(part.test(starts.get(starts.size() - 1), to) ? 1 : 0));
         } finally {
             threads.forEach(Threads::join);
         }
-        return completed.get() == splits.size() + 1;
+        return completed.get() == starts.size();
     }
 
     /** Saves the hint if that is due. */

@@ -11,16 +11,13 @@ import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.HotRows;
 import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RowCache;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,8 +37,6 @@ final class CacheWarmer {
     /** The number of rows after which a batch ends, however few of them are wanted. */
     private static final int SCANNED_MAX = 16 * BATCH_ROWS;
 
-    private static final int COLLECTIONS_MAX = 1 << 16;
-
     /** A placeholder for rows that are too long to cache. Loading them could exhaust the heap. */
     private static final byte[] TOO_LONG = new byte[RowCache.TOO_LONG];
 
@@ -57,8 +52,6 @@ final class CacheWarmer {
     private final Stored store;
     private final WriteBuffer buffer;
     private final Lock writing;
-    private final Set<Long> versions = new ConcurrentSkipListSet<>();
-    private int collections; // guarded by the commit lock
     private final WarmupPace pace;
 
     /** @param writing the lock that every commit holds */
@@ -73,6 +66,7 @@ final class CacheWarmer {
      * Fills the cache and the key filter with a range of keys, and returns whether they received all of them.
      *
      * @param withValues whether to read the value rows too; otherwise only the heads of long rows are cached
+     * @param found receives each row that is short enough to be cached
      */
     boolean keys(
             byte[] from,
@@ -80,14 +74,13 @@ final class CacheWarmer {
             RowCache cache,
             KeyFilter filter,
             boolean withValues,
-            ToLongFunction<byte[]> versionOfElements) {
+            Consumer<byte[]> found) {
         return fill(Family.META, from, to, withValues, hash -> true, rows -> {
             for (RowCache.Row each : rows) {
                 filter.add(each.hash());
                 byte[] row = each.row();
-                long version = row == null || row == TOO_LONG ? -1 : versionOfElements.applyAsLong(row);
-                if (version >= 0 && collections++ < COLLECTIONS_MAX) {
-                    versions.add(version);
+                if (row != null && row != TOO_LONG) {
+                    found.accept(row);
                 }
             }
             return cache.refill(rows);
@@ -107,19 +100,9 @@ final class CacheWarmer {
         });
     }
 
-    /** Fills the element cache with the collections found by {@link #keys}, until it is full. */
-    void elements(RowCache cache) {
-        for (long version : versions) {
-            if (!cache.complete(
-                    version,
-                    () -> fill(Family.ROWS, start(version), start(version + 1), false, hash -> true, cache::refill))) {
-                return;
-            }
-        }
-    }
-
-    private static byte[] start(long version) {
-        return ByteBuffer.allocate(Long.BYTES).putLong(version).array();
+    /** Fills the cache with a range of elements, and returns whether it received all of them. */
+    boolean elements(byte[] from, byte @Nullable [] to, RowCache cache) {
+        return fill(Family.ROWS, from, to, false, hash -> true, cache::refill);
     }
 
     /** Adds the rows of a range to a cache, and returns whether it accepted all of them. */
@@ -153,7 +136,7 @@ final class CacheWarmer {
                         writing.unlock();
                     }
                     next = stored.valid() ? stored.key() : null;
-                    LockSupport.parkNanos(this, pace.pauseNanos(scanned, rowBytes));
+                    LockSupport.parkNanos(this, pace.pauseNanos(family, scanned, rowBytes));
                 }
             }
         }

@@ -190,7 +190,7 @@ public final class RocksRowStore implements DiskStore {
 
     @Override
     public int touchElements(long version, int[] hashes, int count) {
-        return reader.touchElements(hashes, count);
+        return reader.touchElements(version, hashes, count);
     }
 
     @Override

@@ -165,7 +165,8 @@ final class RowReader {
         return metas == null ? 0 : metas.touch(hashes, count, keys);
     }
 
-    int touchElements(int[] hashes, int count) {
+    int touchElements(long version, int[] hashes, int count) {
+        caches.inUse(version);
         return elements == null ? 0 : elements.touch(hashes, count);
     }
 

@@ -17,7 +17,8 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.locks.Lock;
-import java.util.function.Supplier;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -76,12 +77,12 @@ final class StoreCaches {
         this.ranges = cacheBytes > 0 ? new RangeCache(heapShareBytes / RANGES_SHARE) : null;
         this.keys = new KeyFilter(
                 heapShareBytes / KEYS_SHARE, !buffer.hasRows(Family.META) && !database.hasRows(Family.META));
-        Supplier<CacheWarmer> warmers = () -> new CacheWarmer(
+        Function<Predicate<Family>, CacheWarmer> warmers = isDispensable -> new CacheWarmer(
                 (family, from, to) -> stored.cursor(family, from, to, ReadOptions.DISK_ONCE),
                 buffer,
                 writing,
-                new WarmupPace(database));
-        this.keysRebuilder = new KeyFilterRebuilder(keys, writing, warmers);
+                new WarmupPace(database, isDispensable));
+        this.keysRebuilder = new KeyFilterRebuilder(keys, writing, () -> warmers.apply(family -> false));
         this.misses = new MissThrottle(database.reads()::isSlow);
         this.refill = rows == null ? null : new CacheRefill(database, directory, rows, keys, writing, warmers, misses);
         this.listeners = present(randomKeys, keys, ranges);
@@ -156,6 +157,13 @@ final class StoreCaches {
     void refill(ToLongFunction<byte[]> versionOfElements) {
         if (refill != null) {
             betweenCommits(() -> refill.start(versionOfElements));
+        }
+    }
+
+    /** Records that clients are using a set, hash or sorted set, which a refill in progress then loads first. */
+    void inUse(long version) {
+        if (refill != null) {
+            refill.request(version);
         }
     }
 

@@ -4,10 +4,12 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.platform.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
  * The speed of a cache warm-up. It is unlimited at first, while most requests miss the cache, and later leaves most of the
- * CPU time to other threads. While clients wait for a slow disk, it leaves them most of that disk's throughput.
+ * CPU time to other threads. While clients wait for a slow disk, it leaves them most of that disk's throughput. A scan
+ * that busy clients do not need {@linkplain RefillDemand at present} nearly stops.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -20,14 +22,17 @@ final class WarmupPace {
 
     private static final long FULL_SPEED_NANOS = TimeUnit.SECONDS.toNanos(20);
     private static final long NANOS_PER_ROW = 4000;
+    private static final long NANOS_PER_DISPENSABLE_ROW = 100_000;
 
     /** Closing the store waits for a pause. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final RocksDatabase database;
+    private final Predicate<Family> isDispensable;
     private final long startNanos = Stopwatch.nanos();
 
-    WarmupPace(RocksDatabase database) {
+    WarmupPace(RocksDatabase database, Predicate<Family> isDispensable) {
+        this.isDispensable = isDispensable;
         this.database = database;
     }
 
@@ -38,7 +43,10 @@ final class WarmupPace {
     }
 
     /** How long a thread pauses after it has scanned some rows of the given average size. */
-    long pauseNanos(int rows, long rowBytes) {
+    long pauseNanos(Family family, int rows, long rowBytes) {
+        if (isDispensable.test(family)) {
+            return rows * NANOS_PER_DISPENSABLE_ROW;
+        }
         return pauseNanos(
                 rows, rowBytes, Stopwatch.nanos() - startNanos, database.reads().isSlowAndBusy());
     }

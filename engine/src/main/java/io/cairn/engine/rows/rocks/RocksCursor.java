@@ -24,7 +24,7 @@ import org.rocksdb.Slice;
  */
 final class RocksCursor implements RowCursor {
     private static final int BUFFER_BYTES = 512;
-    private static final byte[] EMPTY = new byte[0];
+    private static final int UNREAD = -1;
 
     private final RocksDatabase database;
     private final ReadOptions mode;
@@ -35,6 +35,7 @@ final class RocksCursor implements RowCursor {
     private final AtomicBoolean freed = new AtomicBoolean();
     private final byte[] buffer = new byte[BUFFER_BYTES];
     private byte @Nullable [] key; // the current key, read eagerly because it is needed after every move
+    private int valueLength = UNREAD; // once it is known, the buffer holds as much of the value as fits
 
     /**
      * Opens a cursor.
@@ -125,6 +126,7 @@ final class RocksCursor implements RowCursor {
         try {
             requireOpen();
             key = null;
+            valueLength = UNREAD;
             movement.of(iterator);
             if (iterator.isValid()) {
                 int length = iterator.key(buffer);
@@ -146,14 +148,13 @@ final class RocksCursor implements RowCursor {
 
     @Override
     public byte[] value() {
-        requireValid();
+        int length = valueBytes();
+        if (length <= BUFFER_BYTES) {
+            return Arrays.copyOf(buffer, length);
+        }
         int stripe = database.gate.enter();
         try {
             requireOpen();
-            int length = iterator.value(buffer);
-            if (length <= BUFFER_BYTES) {
-                return Arrays.copyOf(buffer, length);
-            }
             LargeRows.reading(length);
             return iterator.value();
         } finally {
@@ -161,28 +162,24 @@ final class RocksCursor implements RowCursor {
         }
     }
 
-    /** The combined length of the current key and value, without copying the value. */
+    /** The combined length of the current key and value. */
     int rowBytes() {
-        int keyBytes = requireValid().length;
-        int stripe = database.gate.enter();
-        try {
-            requireOpen();
-            return keyBytes + iterator.value(EMPTY);
-        } finally {
-            database.gate.leave(stripe);
-        }
+        return requireValid().length + valueBytes();
     }
 
     @Override
     public int valueBytes() {
         requireValid();
-        int stripe = database.gate.enter();
-        try {
-            requireOpen();
-            return iterator.value(EMPTY);
-        } finally {
-            database.gate.leave(stripe);
+        if (valueLength == UNREAD) {
+            int stripe = database.gate.enter();
+            try {
+                requireOpen();
+                valueLength = iterator.value(buffer);
+            } finally {
+                database.gate.leave(stripe);
+            }
         }
+        return valueLength;
     }
 
     @Override

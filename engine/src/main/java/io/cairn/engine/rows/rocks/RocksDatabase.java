@@ -22,12 +22,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
@@ -35,6 +33,7 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.KeyMayExist;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.MutableDBOptions;
+import org.rocksdb.PerfLevel;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -310,21 +309,6 @@ public final class RocksDatabase {
         return names;
     }
 
-    /** Up to {@code parts - 1} ascending keys that divide a column family into parts of about as many files. */
-    public List<byte[]> splitKeys(Family family, int parts) {
-        TreeSet<byte[]> ends = new TreeSet<>(Arrays::compareUnsigned);
-        work(
-                "list its files",
-                open -> open.getColumnFamilyMetaData(handle(family)).levels().stream()
-                        .filter(level -> level.level() > 0)
-                        .forEach(level -> level.files().forEach(file -> ends.add(file.largestKey()))));
-        List<byte[]> all = List.copyOf(ends);
-        int count = Math.min(parts, all.size());
-        return IntStream.range(1, count)
-                .mapToObj(i -> all.get(i * all.size() / count - 1))
-                .toList();
-    }
-
     /** Lowers the read-ahead of compactions, so that merging this many files at once needs no more than the given memory. */
     public void limitReadAhead(int files, long bytes) {
         long each = Math.min(
@@ -361,6 +345,11 @@ public final class RocksDatabase {
     }
 
     // ---- reads
+
+    /** Stops RocksDB from counting the comparisons and steps of the calling thread, which slows a scan. */
+    public void disablePerfCounters() {
+        work("set its options", open -> open.setPerfLevel(PerfLevel.DISABLE));
+    }
 
     /** Keeps reads from adding blocks to the block cache, and so from evicting others, or lets them again. */
     public void holdCache(boolean isHeld) {

@@ -25,11 +25,8 @@ import org.rocksdb.CompactionOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
-import org.rocksdb.Range;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.SizeApproximationFlag;
-import org.rocksdb.Slice;
 import org.rocksdb.SstFileMetaData;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
@@ -170,16 +167,7 @@ public final class RocksWriter implements AutoCloseable {
 
     /** The approximate size of a range in SST files, excluding blob files. */
     public long bytes(Family family, byte[] from, byte[] to) {
-        long[] bytes = new long[1];
-        database.work("read its statistics", db -> {
-            try (Slice first = new Slice(from);
-                    Slice end = new Slice(to)) {
-                List<Range> range = List.of(new Range(first, end));
-                bytes[0] =
-                        db.getApproximateSizes(database.handle(family), range, SizeApproximationFlag.INCLUDE_FILES)[0];
-            }
-        });
-        return bytes[0];
+        return KeyRanges.bytes(database, family, from, to);
     }
 
     /**
