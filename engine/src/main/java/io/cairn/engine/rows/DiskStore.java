@@ -40,6 +40,14 @@ public interface DiskStore extends RowStore {
      */
     void refillCaches(ToLongFunction<byte[]> versionOfElements);
 
+    /**
+     * Waits briefly if a short refill is in progress and many commands have missed the cache, so that it ends sooner. The
+     * caller must hold no lock.
+     *
+     * @param commands the number of client commands that are about to read from disk
+     */
+    void yieldToRefill(int commands);
+
     /** Returns a writer for the rows of a large new collection. */
     RowFiles newFiles();
 

@@ -3,6 +3,7 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.SplitRow;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -36,6 +37,13 @@ public final class RowPrefetcher {
     /** Whether the current store reads from a disk. Otherwise there is nothing to prefetch. */
     public boolean hasDisk() {
         return context.keyspace().readPool() != null;
+    }
+
+    /** See {@link DiskStore#yieldToRefill}. */
+    public void yieldToRefill(int commands) {
+        if (context.keyspace().store() instanceof DiskStore disk) {
+            disk.yieldToRefill(commands);
+        }
     }
 
     /** The number of threads that a pool may use for disk reads now. */

@@ -11,6 +11,9 @@ import java.util.function.LongSupplier;
  * time as a scanned row, and reads what the scan is about to read, so a busy server reaches its normal throughput sooner
  * if misses wait. The first ones do not, so that a few clients get their replies at once.
  *
+ * <p>A <i>miss</i> is a client's command that needs a disk thread, however many rows it reads. It waits before it takes
+ * any lock, so it delays no command that finds its rows in the cache, nor the stream of a replica.
+ *
  * <p>Life cycle: {@link #begin} at most once, then {@link #end}. The limit also ends by itself after five seconds.
  *
  * <p><i>Thread-safe.</i>
@@ -56,19 +59,19 @@ final class MissThrottle {
         ended.countDown();
     }
 
-    /** Waits until a miss may read from RocksDB. An interrupt ends the wait. */
-    void await() {
+    /** Waits until a number of misses may read from RocksDB. An interrupt ends the wait. */
+    void await(int misses) {
         if (isLimiting) {
             try {
-                boolean unused = ended.await(reserve(), TimeUnit.NANOSECONDS);
+                boolean unused = ended.await(reserve(misses), TimeUnit.NANOSECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         }
     }
 
-    /** Counts a miss, and returns how many nanoseconds it has to wait. */
-    synchronized long reserve() {
+    /** Counts misses, and returns how many nanoseconds they have to wait. */
+    synchronized long reserve(int misses) {
         long now = clock.getAsLong();
         if (now - deadlineNanos >= 0 || isDiskSlow.getAsBoolean()) {
             end();
@@ -76,7 +79,7 @@ final class MissThrottle {
         if (!isLimiting) {
             return 0;
         }
-        long waitNanos = Math.max(nextNanos - now, -BURST * NANOS_PER_MISS) + NANOS_PER_MISS;
+        long waitNanos = Math.max(nextNanos - now, -BURST * NANOS_PER_MISS) + misses * NANOS_PER_MISS;
         nextNanos = now + waitNanos;
         return Math.max(0, Math.min(waitNanos, deadlineNanos - now));
     }

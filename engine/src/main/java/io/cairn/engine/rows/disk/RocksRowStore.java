@@ -232,6 +232,11 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
+    public void yieldToRefill(int commands) {
+        caches.misses().await(commands);
+    }
+
+    @Override
     public byte @Nullable [] persisted(Family family, byte[] key) {
         return database.persisted(family, key);
     }

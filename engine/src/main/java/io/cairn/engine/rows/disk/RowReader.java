@@ -42,7 +42,6 @@ final class RowReader {
     private final @Nullable RowCache elements;
     private final @Nullable RangeCache ranges;
     private final KeyFilter keys;
-    private final MissThrottle misses;
     private final ReadAhead ahead;
 
     /** Finding a cached head is wasted work if its value row must be read from disk, so both reads count as one. */
@@ -57,7 +56,6 @@ final class RowReader {
         this.elements = caches.of(Family.ROWS);
         this.ranges = caches.ranges();
         this.keys = caches.keys();
-        this.misses = caches.misses();
         this.ahead = new ReadAhead(database::warm, Math.min(AHEAD_BYTES_MAX, options.blockCacheBytes() / AHEAD_SHARE));
     }
 
@@ -94,11 +92,9 @@ final class RowReader {
         } else if (metas != null && keys.provesAbsent(hash)) {
             return null;
         }
-        if (!mode.mayWait()) {
-            return completeReads.attempt(() -> readComplete(hash, namespace, key, mode));
-        }
-        misses.await();
-        return readComplete(hash, namespace, key, mode);
+        return mode.mayWait()
+                ? readComplete(hash, namespace, key, mode)
+                : completeReads.attempt(() -> readComplete(hash, namespace, key, mode));
     }
 
     /** Like {@link WriteBuffer#find}, it returns no head whose value row is buffered, because a writer could change it. */
@@ -186,9 +182,6 @@ final class RowReader {
         }
         if (family == Family.META && keys.provesAbsent(hash)) {
             return null;
-        }
-        if (mode.mayWait() && family != Family.SCORES) {
-            misses.await();
         }
         int stamp = cache.stamp(hash);
         byte[] row = stored.find(family, hash, namespace, key, mode);

@@ -16,7 +16,7 @@ class MissThrottleTest {
     /** Returns the wait of the last of some misses that arrive at once. */
     private long longestWait(int misses) {
         return IntStream.range(0, misses)
-                .mapToLong(i -> throttle.reserve())
+                .mapToLong(i -> throttle.reserve(1))
                 .max()
                 .orElseThrow();
     }
@@ -28,7 +28,7 @@ class MissThrottleTest {
         assertEquals(3 * NANOS_PER_MISS, longestWait(3));
         nanos += 10 * NANOS_PER_MISS;
         assertEquals(0, longestWait(7));
-        assertEquals(NANOS_PER_MISS, longestWait(1));
+        assertEquals(16 * NANOS_PER_MISS, throttle.reserve(16));
     }
 
     @Test

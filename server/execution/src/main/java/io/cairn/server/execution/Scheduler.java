@@ -89,9 +89,13 @@ public final class Scheduler implements AutoCloseable {
     }
 
     private void schedule(PooledRun run) {
-        pool.add(lane(run.session(), run.next()), new WorkerPool.Task() {
+        WorkerPool.Lane lane = lane(run.session(), run.next());
+        pool.add(lane, new WorkerPool.Task() {
             @Override
             public void run(Worker worker) {
+                if (lane == WorkerPool.Lane.DISK) {
+                    prefetcher.yieldToRefill(run.left().size());
+                }
                 Scheduler.this.run(worker, run);
             }
 
