@@ -14,7 +14,7 @@ import java.util.Locale;
  * benefit, which costs a sixth of the CPU time of a disk read. If the data fits, the page cache saves reads.
  *
  * <p>RocksDB fixes the choice when it opens a store, which may outgrow memory later. Compactions therefore read with
- * direct I/O whatever the size. They still write through the page cache, so that clients find a small store there.
+ * direct I/O whatever the size. They write through the page cache while clients read through it.
  *
  * <p><i>Immutable.</i>
  */
@@ -26,7 +26,7 @@ public enum DirectReads {
     AUTO,
     /** Uses direct I/O only for the input files of compactions. */
     COMPACTIONS,
-    /** Always uses direct I/O. */
+    /** Always uses direct I/O, also for the output of compactions, which no read would find in the page cache. */
     YES,
     /** Never uses direct I/O. */
     NO;

@@ -323,6 +323,10 @@ public final class RocksTuning implements AutoCloseable {
                 names,
                 "use_direct_io_for_compaction_reads",
                 options.directReads() == DirectReads.COMPACTIONS && !configured.has("allow_mmap_reads"));
+        set(
+                names,
+                "use_direct_io_for_flush_and_compaction",
+                options.directReads() == DirectReads.YES && !configured.has("allow_mmap_writes"));
         set(names, "bytes_per_sync", 1 << 20);
         set(names, "compaction_readahead_size", compactionReadaheadBytes());
         set(names, "keep_log_file_num", 4);

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,15 +42,25 @@ class DirectReadsTest {
         try (Stream<Path> files = Files.list(directory)) {
             assertEquals(List.of(), files.toList());
         }
-        assertTrue(compactsDirectly(DirectReads.AUTO, ""));
-        assertTrue(compactsDirectly(DirectReads.AUTO, ""), "after a restart");
-        assertFalse(compactsDirectly(DirectReads.NO, ""));
-        assertFalse(compactsDirectly(DirectReads.AUTO, "use_direct_io_for_compaction_reads=false"));
-        assertFalse(compactsDirectly(DirectReads.AUTO, "allow_mmap_reads=true"));
+        List<String> reads = List.of("use_direct_io_for_compaction_reads");
+        assertEquals(reads, directOptions(DirectReads.AUTO, ""));
+        assertEquals(reads, directOptions(DirectReads.AUTO, ""), "after a restart");
+        assertEquals(List.of(), directOptions(DirectReads.NO, ""));
+        assertEquals(List.of(), directOptions(DirectReads.AUTO, "use_direct_io_for_compaction_reads=false"));
+        assertEquals(List.of(), directOptions(DirectReads.AUTO, "allow_mmap_reads=true"));
     }
 
-    /** Opens the store and compacts two files. Returns whether RocksDB has recorded the option. */
-    private boolean compactsDirectly(DirectReads use, String databaseOptions) throws IOException {
+    @Test
+    void forClientsAlsoMakeCompactionsWriteDirectly() throws Exception {
+        assumeTrue(DirectReads.areSupported(directory), "the file system has no direct I/O");
+        assertEquals(
+                List.of("use_direct_io_for_flush_and_compaction", "use_direct_reads"),
+                directOptions(DirectReads.YES, ""));
+        assertEquals(List.of("use_direct_reads"), directOptions(DirectReads.YES, "allow_mmap_writes=true"));
+    }
+
+    /** Opens the store and compacts two files. Returns the options for direct I/O that RocksDB has recorded as set. */
+    private List<String> directOptions(DirectReads use, String databaseOptions) throws IOException {
         RocksOptions options = new RocksOptions(
                 1 << 20, 0, 1 << 20, 2, 0, 4096, RocksOptions.Compression.LZ4, use, 256, "", databaseOptions);
         byte[] key = {1};
@@ -75,8 +86,13 @@ class DirectReadsTest {
                     Files.readString(files.filter(file -> file.toString().contains("OPTIONS-"))
                             .max(Comparator.naturalOrder())
                             .orElseThrow());
-            assertTrue(recorded.contains("use_direct_reads=false") && recorded.contains("max_subcompactions=2"));
-            return recorded.contains("use_direct_io_for_compaction_reads=true");
+            assertTrue(recorded.contains("max_subcompactions=2"));
+            return Pattern.compile("(use_direct\\w+)=true")
+                    .matcher(recorded)
+                    .results()
+                    .map(option -> option.group(1))
+                    .sorted()
+                    .toList();
         }
     }
 
