@@ -143,7 +143,7 @@ public final class FirstSecondsCommand implements Callable<Integer> {
         }
         double firstMillis = (System.nanoTime() - askedNanos) / 1e6;
         List<Second> after = requests(process, workload);
-        table.row(
+        List<String> row = List.of(
                 workload.toUpperCase(Locale.ROOT),
                 process.name(),
                 before.rateAndCpuTime(),
@@ -154,6 +154,8 @@ public final class FirstSecondsCommand implements Callable<Integer> {
                 after.stream()
                         .map(second -> text("%.2f", second.perSecond() / before.perSecond()))
                         .collect(Collectors.joining(" ")));
+        progress.line(String.join(" | ", row));
+        table.row(row);
     }
 
     /** Runs a workload, and returns each of its seconds. */
