@@ -96,13 +96,8 @@ final class CacheRefill {
         }
     }
 
-    private Thread started(Runnable work) {
-        return Threads.startDaemon(
-                "cache-refill",
-                () -> runOrLog(() -> {
-                    database.disablePerfCounters();
-                    work.run();
-                }));
+    private static Thread started(Runnable work) {
+        return Threads.startDaemon("cache-refill", () -> runOrLog(work));
     }
 
     private static void runOrLog(Runnable work) {

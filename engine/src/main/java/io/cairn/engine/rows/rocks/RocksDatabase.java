@@ -33,7 +33,6 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.KeyMayExist;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.MutableDBOptions;
-import org.rocksdb.PerfLevel;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -345,11 +344,6 @@ public final class RocksDatabase {
     }
 
     // ---- reads
-
-    /** Stops RocksDB from counting the comparisons and steps of the calling thread, which slows a scan. */
-    public void disablePerfCounters() {
-        work("set its options", open -> open.setPerfLevel(PerfLevel.DISABLE));
-    }
 
     /** Keeps reads from adding blocks to the block cache, and so from evicting others, or lets them again. */
     public void holdCache(boolean isHeld) {
