@@ -20,10 +20,10 @@ import java.util.function.LongSupplier;
  */
 final class MissThrottle {
     /** The number of misses that may arrive at once without waiting. */
-    static final int BURST = 1000;
+    static final int BURST = 200;
 
-    /** The interval between further misses. */
-    static final long NANOS_PER_MISS = TimeUnit.MILLISECONDS.toNanos(1);
+    /** The interval between further misses, each of which takes up to 0.5 ms of CPU time in a JVM that has just started. */
+    static final long NANOS_PER_MISS = TimeUnit.MILLISECONDS.toNanos(5);
 
     static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
 
