@@ -2,8 +2,10 @@ package io.cairn.engine.rows;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link RowStore} whose rows are in files and survive a restart. It adds flushes, compactions and integrity checks.
@@ -41,12 +43,13 @@ public interface DiskStore extends RowStore {
     void refillCaches(ToLongFunction<byte[]> versionOfElements);
 
     /**
-     * Waits briefly if a short refill is in progress and many commands have missed the cache, so that it ends sooner. The
-     * caller must hold no lock.
+     * Returns the condition for which commands must wait if a short refill is in progress and many have missed the cache,
+     * so that it ends sooner. Otherwise it returns null. Neither this method nor the condition blocks.
      *
      * @param commands the number of client commands that are about to read from disk
      */
-    void yieldToRefill(int commands);
+    @Nullable
+    BooleanSupplier yieldToRefill(int commands);
 
     /** Returns a writer for the rows of a large new collection. */
     RowFiles newFiles();

@@ -177,6 +177,11 @@ public final class ElasticPool<T> implements AutoCloseable {
         }
     }
 
+    /** Whether the pool has been stopped, in which case a long task should end early. */
+    public boolean isStopped() {
+        return closed;
+    }
+
     /** Drops the queued tasks and accepts no more. */
     public synchronized void stop() {
         closed = true;

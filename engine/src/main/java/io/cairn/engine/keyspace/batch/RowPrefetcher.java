@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Loads rows into the caches before the commands that need them take their locks: read in parallel, execute in order.
@@ -40,10 +42,8 @@ public final class RowPrefetcher {
     }
 
     /** See {@link DiskStore#yieldToRefill}. */
-    public void yieldToRefill(int commands) {
-        if (context.keyspace().store() instanceof DiskStore disk) {
-            disk.yieldToRefill(commands);
-        }
+    public @Nullable BooleanSupplier yieldToRefill(int commands) {
+        return context.keyspace().store() instanceof DiskStore disk ? disk.yieldToRefill(commands) : null;
     }
 
     /** The number of threads that a pool may use for disk reads now. */

@@ -123,7 +123,12 @@ final class CacheRefill {
         RowCache keys = cache.of(RowCache.Kind.METAS);
         RowCache elements = cache.of(RowCache.Kind.ELEMENTS);
         RefillDemand demand = new RefillDemand(keys, elements, collections::isServingRequest, Stopwatch::nanos);
-        CacheWarmer warmer = warmers.apply(demand::isDispensable);
+        CacheWarmer warmer = warmers.apply(family -> {
+            if (demand.isDispensable(Family.META) && demand.isDispensable(Family.ROWS)) {
+                misses.end(); // the scans nearly stop, and would prevent none of the remaining misses
+            }
+            return demand.isDispensable(family);
+        });
         Thread loader = null;
         boolean hasAllKeys = false;
         try {

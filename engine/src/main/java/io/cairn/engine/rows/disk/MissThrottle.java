@@ -1,18 +1,18 @@
 package io.cairn.engine.rows.disk;
 
 import io.cairn.platform.time.Stopwatch;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the rate of cache misses during a short {@link CacheRefill}. A lookup in RocksDB costs many times as much CPU
  * time as a scanned row, and reads what the scan is about to read, so a busy server reaches its normal throughput sooner
  * if misses wait. The first ones do not, so that a few clients get their replies at once.
  *
- * <p>A <i>miss</i> is a client's command that needs a disk thread, however many rows it reads. It waits before it takes
- * any lock, so it delays no command that finds its rows in the cache, nor the stream of a replica.
+ * <p>A <i>miss</i> is a client's command that needs a disk thread, however many rows it reads. It waits without a lock
+ * or a thread, so it delays no command that finds its rows in the cache, nor the stream of a replica.
  *
  * <p>Life cycle: {@link #begin} at most once, then {@link #end}. The limit also ends by itself after five seconds.
  *
@@ -29,7 +29,6 @@ final class MissThrottle {
 
     private final LongSupplier clock;
     private final BooleanSupplier isDiskSlow;
-    private final CountDownLatch ended = new CountDownLatch(1);
     private volatile boolean isLimiting;
 
     // Guarded by this.
@@ -53,21 +52,20 @@ final class MissThrottle {
         isLimiting = true;
     }
 
-    /** Lifts the limit, and wakes the threads that wait. */
+    /** Lifts the limit, and ends all waits. */
     void end() {
         isLimiting = false;
-        ended.countDown();
     }
 
-    /** Waits until a number of misses may read from RocksDB. An interrupt ends the wait. */
-    void await(int misses) {
-        if (isLimiting) {
-            try {
-                boolean unused = ended.await(reserve(misses), TimeUnit.NANOSECONDS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+    /** Counts misses, and returns the condition after which they may read from RocksDB, or null if they may now. */
+    @Nullable
+    BooleanSupplier admit(int misses) {
+        long waitNanos = isLimiting ? reserve(misses) : 0;
+        if (waitNanos == 0) {
+            return null;
         }
+        long dueNanos = clock.getAsLong() + waitNanos;
+        return () -> !isLimiting || clock.getAsLong() - dueNanos >= 0;
     }
 
     /** Counts misses, and returns how many nanoseconds they have to wait. */

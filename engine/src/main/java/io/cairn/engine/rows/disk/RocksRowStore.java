@@ -36,6 +36,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
@@ -232,8 +233,8 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public void yieldToRefill(int commands) {
-        caches.misses().await(commands);
+    public @Nullable BooleanSupplier yieldToRefill(int commands) {
+        return caches.misses().admit(commands);
     }
 
     @Override

@@ -45,6 +45,14 @@ final class ScoreBlockLoader {
 
     /** Starts loading the blocks of a table that RocksDB has received, unless an earlier load is in progress. */
     void flushed(Table scores) {
+        try {
+            start(scores);
+        } catch (RuntimeException | OutOfMemoryError e) { // the flush is durable, and must not fail for this
+            LOG.debug("cannot load flushed blocks; commands read them on demand", e);
+        }
+    }
+
+    private void start(Table scores) {
         RocksOptions options = database.tuning().options();
         if (scores.size() < MIN_ROWS
                 || isLoading.get()
@@ -75,7 +83,9 @@ final class ScoreBlockLoader {
         isLoading.set(true);
         try (RowCursor rows =
                 database.cursor(Family.SCORES, new byte[0], null, ReadOptions.DISK, RocksDatabase.SKIPPED_MAX)) {
-            keys.forEach(rows::seek);
+            for (int i = 0; i < keys.size() && !pool.threads().isStopped(); i++) {
+                rows.seek(keys.get(i));
+            }
         } catch (StorageException | WouldBlockException e) {
             LOG.debug("stopped loading flushed blocks; a command that reads them reports any real error", e);
         } finally {

@@ -32,7 +32,7 @@ public final class CompactionPacer {
 
     private static final int AMPLIFICATION_DOUBLINGS = 16;
 
-    /** Background tasks alone stay below this rate of lookups and seeks. */
+    /** Background tasks alone stay below this rate of lookups and seeks, except while they load flushed scores. */
     private static final int CLIENT_READS_PER_SECOND = 100;
 
     /** The debt from which writers are throttled. */

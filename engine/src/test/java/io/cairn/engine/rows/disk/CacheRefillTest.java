@@ -70,7 +70,7 @@ class CacheRefillTest {
         });
         store.refillCaches(row -> -1);
         held.get(2, TimeUnit.MINUTES);
-        store.yieldToRefill(1);
+        assertNull(store.yieldToRefill(1));
         assertArrayEquals(value(1), meta(1, ReadOptions.DISK));
 
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);

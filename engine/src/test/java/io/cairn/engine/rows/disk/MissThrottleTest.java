@@ -4,7 +4,11 @@ import static io.cairn.engine.rows.disk.MissThrottle.BURST;
 import static io.cairn.engine.rows.disk.MissThrottle.MAX_NANOS;
 import static io.cairn.engine.rows.disk.MissThrottle.NANOS_PER_MISS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -53,6 +57,21 @@ class MissThrottleTest {
         assertEquals(MAX_NANOS, longestWait(10 * BURST));
         nanos += MAX_NANOS;
         assertEquals(0, longestWait(10 * BURST));
+    }
+
+    @Test
+    void aWaitEndsWhenItIsDueOrTheRefillHasEnded() {
+        throttle.begin();
+        assertNull(throttle.admit(BURST));
+        BooleanSupplier first = throttle.admit(1);
+        BooleanSupplier second = throttle.admit(1);
+        assertFalse(first.getAsBoolean());
+        nanos += NANOS_PER_MISS;
+        assertTrue(first.getAsBoolean());
+        assertFalse(second.getAsBoolean());
+        throttle.end();
+        assertTrue(second.getAsBoolean());
+        assertNull(throttle.admit(BURST));
     }
 
     @Test

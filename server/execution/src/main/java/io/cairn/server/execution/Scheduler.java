@@ -12,6 +12,7 @@ import io.cairn.server.stats.Counters;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,7 +76,14 @@ public final class Scheduler implements AutoCloseable {
      */
     public void submit(
             Session session, List<Request> requests, long heapBytes, boolean mayReturn, Completion completion) {
-        schedule(new PooledRun(session, requests, heapBytes, mayReturn, prefetcher, busy, completion));
+        PooledRun run = new PooledRun(session, requests, heapBytes, mayReturn, prefetcher, busy, completion);
+        BooleanSupplier mayRead =
+                lane(session, run.next()) == WorkerPool.Lane.DISK ? prefetcher.yieldToRefill(requests.size()) : null;
+        if (mayRead == null) {
+            schedule(run);
+        } else {
+            park(mayRead::getAsBoolean, () -> schedule(run));
+        }
     }
 
     /** Number of clients waiting for a thread. */
@@ -89,13 +97,9 @@ public final class Scheduler implements AutoCloseable {
     }
 
     private void schedule(PooledRun run) {
-        WorkerPool.Lane lane = lane(run.session(), run.next());
-        pool.add(lane, new WorkerPool.Task() {
+        pool.add(lane(run.session(), run.next()), new WorkerPool.Task() {
             @Override
             public void run(Worker worker) {
-                if (lane == WorkerPool.Lane.DISK) {
-                    prefetcher.yieldToRefill(run.left().size());
-                }
                 Scheduler.this.run(worker, run);
             }
 
