@@ -60,7 +60,7 @@ class NodeStatusTest {
     void printsEveryPartOfAPrimary() {
         assertEquals("""
                 Server     here:1, Cairn 1.0, up 3 days
-                HealthLevel     warning
+                Health     warning
                 Role       primary, offset 5000
                 Data       1,001 keys, 178.3 MB of memory, 79.0 GB free on disk
                 Load       1 client, 12,000 commands per second
