@@ -119,7 +119,7 @@ class AvailabilitySimulationTest {
         }
     }
 
-    @Seeded(runs = 15, longRuns = 2_000)
+    @Seeded(runs = 15, longRuns = 2_000, regressions = 8217679872222682926L)
     void writesResumeOnceAllNodesButOneAreHealthy(long seed) {
         create(seed);
         for (int round = 0; round < ROUNDS; round++) {

@@ -83,17 +83,22 @@ final class SimulatedWorld {
     /** Lets time pass; {@code watch} looks after each tick. */
     void run(long millis, Runnable watch) {
         long until = nowMillis + millis;
+        boolean hasWatched = false;
         while (!events.isEmpty() && events.element().atMillis <= until) {
             Event event = events.remove();
             boolean isLater = event.atMillis / TICK_MILLIS > nowMillis / TICK_MILLIS;
             nowMillis = event.atMillis;
             if (isLater) {
+                hasWatched = true;
                 watch.run();
             }
             trace.record(nowMillis, () -> "timer " + event.number);
             event.work.run();
         }
         nowMillis = until;
+        if (!hasWatched && millis >= TICK_MILLIS) { // all timers preceded the end of the tick
+            watch.run();
+        }
     }
 
     /** How many writes were tried; each has a number of its own. */
