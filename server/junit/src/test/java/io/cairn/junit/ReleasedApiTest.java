@@ -38,14 +38,28 @@ class ReleasedApiTest {
             EmbeddedCairn CairnExtension.server()
             """;
 
+    private static final String ADDED_IN_1_1 = """
+            void EmbeddedCairn.advanceClock(Duration)
+            Builder Builder.cluster()
+            CairnExtension CairnExtension.keepUntilRunEnds()
+            """;
+
+    private static final String ADDED_IN_1_2 = """
+            void EmbeddedCairn.resetClock()
+            CairnExtension CairnExtension.resetClockBetweenClasses()
+            """;
+
     @Test
-    void hasEverySignatureOfTheFirstRelease() {
+    void hasEveryReleasedSignature() {
         Set<String> present = Stream.of(EmbeddedCairn.class, EmbeddedCairn.Builder.class, CairnExtension.class)
                 .flatMap(ReleasedApiTest::signatures)
                 .collect(Collectors.toSet());
         assertEquals(
                 List.of(),
-                RELEASE_1_0.lines().filter(line -> !present.contains(line)).toList());
+                Stream.of(RELEASE_1_0, ADDED_IN_1_1, ADDED_IN_1_2)
+                        .flatMap(String::lines)
+                        .filter(line -> !present.contains(line))
+                        .toList());
     }
 
     private static Stream<String> signatures(Class<?> type) {
