@@ -19,7 +19,7 @@ import org.springframework.test.context.DynamicPropertySource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class WithExtension {
     @RegisterExtension
-    static final CairnExtension CAIRN = new CairnExtension().keepUntilRunEnds();
+    static final CairnExtension CAIRN = new CairnExtension().keepUntilRunEnds().resetClockBetweenClasses();
 
     @DynamicPropertySource
     static void cairnAddress(DynamicPropertyRegistry properties) {
