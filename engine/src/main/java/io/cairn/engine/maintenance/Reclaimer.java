@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class Reclaimer {
     private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
 
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long DELAY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private long seen = -1;
     private long reclaimed = -1;
@@ -35,7 +35,7 @@ final class Reclaimer {
         boolean paused = offset == seen;
         seen = offset;
         long overdueNanos = Stopwatch.nanos() - notBeforeNanos;
-        if (offset == reclaimed || working || overdueNanos < (paused ? 0 : PATIENCE_NANOS)) {
+        if (offset == reclaimed || working || overdueNanos < (paused ? 0 : DELAY_NANOS)) {
             return;
         }
         reclaimed = offset;

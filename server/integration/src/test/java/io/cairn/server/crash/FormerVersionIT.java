@@ -72,13 +72,13 @@ class FormerVersionIT {
     @TempDir
     Path directory;
 
-    /** Rows in RocksDB behind the log, by small thresholds in all layouts. */
+    /** The rows in RocksDB lag behind the WAL. The sample was written with small thresholds, so it has all layouts. */
     @Test
     void rowsOnDisk() throws IOException {
         opensWhole("rocksdb");
     }
 
-    /** A log that begins behind an imported dump file, in which the rows stand, and that has taken a new id since. */
+    /** The rows are in an imported RDB file. The WAL starts after that file, and its replication ID has changed since. */
     @Test
     void rowsInMemory() throws IOException {
         opensWhole("memory");

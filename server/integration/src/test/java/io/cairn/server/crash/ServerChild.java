@@ -41,7 +41,7 @@ final class ServerChild implements AutoCloseable {
         return start(directory, log, step, passage, CrashChild.Way.HALT, directives, Map.of());
     }
 
-    /** Starts one of which a thread stands still for ever when it passes a step. */
+    /** Starts a server in which a thread blocks forever when it reaches a step. */
     static ServerChild stalling(Path directory, Path log, Step step, long passage, List<String> directives)
             throws IOException {
         return start(directory, log, step, passage, CrashChild.Way.STALL, directives, Map.of());

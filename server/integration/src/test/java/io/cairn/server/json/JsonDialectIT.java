@@ -53,7 +53,7 @@ class JsonDialectIT {
     }
 
     /** Sends each write on a key of its own. */
-    private static void sendWrites(ScriptedPrimary primary, String prefix) throws IOException {
+    private static void sendWrites(ScriptedJsonPrimary primary, String prefix) throws IOException {
         for (int i = 0; i < WRITES.size(); i++) {
             primary.send("JSON.SET " + prefix + i + " $ " + WRITES.get(i).document());
             primary.send("JSON." + WRITES.get(i).command().replace(" k ", " " + prefix + i + " "));
@@ -77,7 +77,7 @@ class JsonDialectIT {
         return Await.field(client.text("INFO"), name);
     }
 
-    private static void awaitApplied(ScriptedPrimary primary, RespClient client) throws IOException {
+    private static void awaitApplied(ScriptedJsonPrimary primary, RespClient client) throws IOException {
         Await.awaitInfo(client, "slave_repl_offset:" + primary.offset() + "\r");
     }
 
@@ -89,7 +89,7 @@ class JsonDialectIT {
     @Test
     void keepsTheDialectOfRedisWhereverItsStreamGoes() throws IOException {
         Path archive = path.resolve("archive");
-        try (ScriptedPrimary primary = new ScriptedPrimary();
+        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
                 RunningServer replica = replicaOf(primary.port(), "--engine", "memory", "--appendfsync", "always");
                 RespClient client = new RespClient(replica.port())) {
             primary.acceptAsRedis(80604, ID);
@@ -154,7 +154,7 @@ class JsonDialectIT {
 
     @Test
     void followsEachPrimaryInItsDialectOrReportsADivergence() throws IOException {
-        try (ScriptedPrimary primary = new ScriptedPrimary();
+        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
                 RunningServer replica = replicaOf(primary.port());
                 RespClient client = new RespClient(replica.port())) {
             primary.acceptAsRedis(80400, ID);
@@ -188,7 +188,7 @@ class JsonDialectIT {
     /** The history of the replaced WAL would make the replica discard the snapshot at its next connection. */
     @Test
     void forgetsTheDialectsWhenASnapshotIsInstalled() throws IOException {
-        try (ScriptedPrimary primary = new ScriptedPrimary();
+        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
                 RunningServer replica = replicaOf(primary.port());
                 RespClient client = new RespClient(replica.port())) {
             primary.acceptAsRedis(80604, ID);
@@ -205,7 +205,7 @@ class JsonDialectIT {
     @Test
     void archivesTheRestOfAReplacedWalInItsOwnDialect() throws IOException {
         Path archive = path.resolve("archive");
-        try (ScriptedPrimary primary = new ScriptedPrimary();
+        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
                 RunningServer replica =
                         replicaOf(primary.port(), "--archive-dir", archive.toString(), "--archive-timeout", "0");
                 RespClient client = new RespClient(replica.port())) {
@@ -228,7 +228,7 @@ class JsonDialectIT {
     void ignoresARegularExpressionOnAScalarThatRedisDoesNotTest() throws IOException {
         String document = "{`name`:`Zo\\u00eb`,`tags`:[`x`,`y`]}";
         String filter = "$.*[?(@=~'\\bx')]";
-        try (ScriptedPrimary primary = new ScriptedPrimary();
+        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
                 RunningServer replica = replicaOf(primary.port());
                 RespClient client = new RespClient(replica.port());
                 RunningServer chained = replicaOf(replica.port());
@@ -278,7 +278,7 @@ class JsonDialectIT {
 
     @Test
     void followsRedisWithoutAWal() throws IOException {
-        try (ScriptedPrimary primary = new ScriptedPrimary();
+        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
                 RunningServer replica = replicaOf(primary.port(), "--engine", "memory", "--wal", "no");
                 RespClient client = new RespClient(replica.port())) {
             primary.acceptAsRedis(80800, ID);
@@ -291,7 +291,7 @@ class JsonDialectIT {
 
     @Test
     void sendsRelease11NoCommandThatItCouldMisread() throws IOException {
-        try (ScriptedPrimary primary = new ScriptedPrimary();
+        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
                 RunningServer replica = replicaOf(primary.port());
                 RespClient client = new RespClient(replica.port());
                 Socket earlier = new Socket(InetAddress.getLoopbackAddress(), replica.port());

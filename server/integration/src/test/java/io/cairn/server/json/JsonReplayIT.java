@@ -51,11 +51,11 @@ class JsonReplayIT {
     @TempDir
     private Path path;
 
-    private static RunningServer replicaOf(ScriptedPrimary primary) throws IOException {
+    private static RunningServer replicaOf(ScriptedJsonPrimary primary) throws IOException {
         return replicaOf(primary, StepObserver.NONE);
     }
 
-    private static RunningServer replicaOf(ScriptedPrimary primary, StepObserver steps) throws IOException {
+    private static RunningServer replicaOf(ScriptedJsonPrimary primary, StepObserver steps) throws IOException {
         return RunningServer.start(
                 steps,
                 "--replicaof",
@@ -68,7 +68,7 @@ class JsonReplayIT {
     }
 
     /** Waits until the replica has applied all commands, and returns the name of the first that diverged. */
-    private static String awaitApplied(ScriptedPrimary primary, RespClient client) throws IOException {
+    private static String awaitApplied(ScriptedJsonPrimary primary, RespClient client) throws IOException {
         String marker = Long.toString(primary.offset());
         primary.send("SET marker " + marker);
         Await.await(
@@ -80,7 +80,7 @@ class JsonReplayIT {
 
     @Test
     void followsRedisBeyondTheLimitsForClients() throws IOException {
-        try (ScriptedPrimary primary = new ScriptedPrimary();
+        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
                 RunningServer replica = replicaOf(primary);
                 RespClient client = new RespClient(replica.port())) {
             primary.accept(false, ID);
@@ -113,7 +113,7 @@ class JsonReplayIT {
         String up = "]".repeat(9000);
         String text = "`" + "x".repeat(20_000) + "`";
         String expected = ("{`a`:[" + down + "{`n`:2,`s`:" + text + ",`b`:[3]}" + up + "],`n`:6}").replace('`', '"');
-        try (ScriptedPrimary primary = new ScriptedPrimary();
+        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
                 RunningServer replica = replicaOf(primary);
                 RespClient client = new RespClient(replica.port())) {
             primary.acceptAsRelease11(ID);
@@ -136,7 +136,7 @@ class JsonReplayIT {
 
     @Test
     void popsTheLastElementIfRedisSendsAnInvalidIndex() throws IOException {
-        try (ScriptedPrimary primary = new ScriptedPrimary();
+        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
                 RunningServer replica = replicaOf(primary);
                 RespClient client = new RespClient(replica.port())) {
             primary.accept(false, ID);
@@ -151,7 +151,7 @@ class JsonReplayIT {
     /** The first expression shows that the limit for clients does not apply. The second would take gigabytes. */
     @Test
     void stopsAtARegularExpressionThatExceedsTheHeap() throws IOException {
-        try (ScriptedPrimary primary = new ScriptedPrimary();
+        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
                 RunningServer replica = replicaOf(primary);
                 RespClient client = new RespClient(replica.port())) {
             primary.accept(false, ID);
@@ -167,7 +167,7 @@ class JsonReplayIT {
     /** A bracket in a long class must not hide that the repetitions multiply to a billion. */
     @Test
     void reportsARegularExpressionThatIsTooLargeForRedis() throws IOException {
-        try (ScriptedPrimary primary = new ScriptedPrimary();
+        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
                 RunningServer replica = replicaOf(primary);
                 RespClient client = new RespClient(replica.port())) {
             primary.accept(false, ID);
@@ -180,7 +180,7 @@ class JsonReplayIT {
     @Test
     void reportsTheCommandsThatValkeyExecutesDifferently() throws IOException {
         FlushGate flushes = new FlushGate();
-        try (ScriptedPrimary primary = new ScriptedPrimary();
+        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
                 RunningServer replica = replicaOf(primary, flushes);
                 RespClient client = new RespClient(replica.port());
                 flushes) {

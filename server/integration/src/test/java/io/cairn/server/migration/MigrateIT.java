@@ -359,7 +359,7 @@ final class MigrateIT {
         }
     }
 
-    /** It may expire at the target while this process stands still, and come to be again with the next piece. */
+    /** The partial key can expire on the target while the source is paused, and the next chunk then creates it again. */
     @Test
     void sourceKeepsALargeCollectionIfTheTargetLostChunks() throws IOException {
         try (RunningServer server = clusterNode();

@@ -58,7 +58,7 @@ final class SlotImportsIT {
             return client.text((Object[]) command);
         }
 
-        /** Has its moves stand still before they take the slots away, or go on. */
+        /** With "1", this node's migrations wait before they pause writes and hand over the slots. With "0", they continue. */
         void holdMoves(String isHeld) throws IOException {
             client.succeed("DEBUG", "SLOTMIGRATION", "PREVENT-PAUSE", isHeld);
         }

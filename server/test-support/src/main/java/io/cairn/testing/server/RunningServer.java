@@ -59,7 +59,7 @@ public final class RunningServer implements AutoCloseable {
         return start(null, clock, steps, directives);
     }
 
-    /** A node of a real cluster, which knows no other yet, and takes none for dead however long the machine stands still. */
+    /** Starts a cluster node that knows no other nodes. Its node timeout is too long for a slow machine to cause a failover. */
     public static RunningServer clusterNode(String... directives) throws IOException {
         return clusterNode(StepObserver.NONE, directives);
     }

@@ -198,11 +198,11 @@ final class Export implements Runnable {
             link.say(TargetLink.ACK);
             reportedMillis = now();
         }
-        return hear(link, maxMillis);
+        return receive(link, maxMillis);
     }
 
-    private @Nullable String hear(TargetLink link, long maxMillis) throws IOException {
-        String word = link.hear(maxMillis);
+    private @Nullable String receive(TargetLink link, long maxMillis) throws IOException {
+        String word = link.receive(maxMillis);
         if (word != null) {
             move.heard(now());
         } else if (now() - move.ackMillis() > node.configuration().number(Directives.REPL_TIMEOUT) * 1000) {
@@ -263,7 +263,7 @@ final class Export implements Runnable {
         if (now() - lastCheckMillis >= IN_SYNC_MILLIS) {
             lastCheckMillis = now();
             requireMine();
-            expectNothing(hear(link, 0));
+            expectNothing(receive(link, 0));
         }
     }
 

@@ -174,7 +174,7 @@ final class Import {
             return;
         }
         if (args.length >= 3 && Call.is(args[0], "cluster") && Call.is(args[1], "syncslots")) {
-            hear(args[2]);
+            handleSyncSlots(args[2]);
         } else if (args.length == 2 && Call.is(args[0], "select")) {
             db = (int) Numbers.parseLong(args[1]);
         } else if (move.state() == State.WAITING_FOR_ACK || move.state() == State.FAILOVER_REQUESTED) {
@@ -193,7 +193,7 @@ final class Import {
         return Call.is(name, "multi") || Call.is(name, "exec") || Call.is(name, "ping");
     }
 
-    private void hear(byte[] word) {
+    private void handleSyncSlots(byte[] word) {
         if (Call.is(word, "ack")) {
             if (move.state() == State.WAITING_FOR_ACK) {
                 go(State.RECEIVING_SNAPSHOT);

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * <p><i>Confined to the import thread.</i>
  */
 final class ImportEnd {
-    private static final int TURNS = 6; // About 50 ms.
+    private static final int ITERATIONS = 6; // About 50 ms.
 
     private final EngineContext context;
     private final CommittableBatch batch;
@@ -27,7 +27,7 @@ final class ImportEnd {
 
     /** Deletes some keys of these slots. Returns whether none remain. */
     boolean delete(BitSet slots) {
-        for (int turns = 0; turns < TURNS; turns++) {
+        for (int i = 0; i < ITERATIONS; i++) {
             if (!deletion.run(slots)) {
                 return true;
             }

@@ -135,7 +135,7 @@ final class TargetLink implements AutoCloseable {
 
     /** Returns the target's next SYNCSLOTS subcommand, or null on timeout. */
     @Nullable
-    String hear(long maxMillis) throws IOException {
+    String receive(long maxMillis) throws IOException {
         try {
             byte[][] words = decoder.next(connection.received(0));
             if (words == null && maxMillis > 0) {

@@ -159,11 +159,11 @@ sealed interface Step {
                         run.deadline.step();
                         reversed.add(best.remove().row());
                     }
-                    boolean isWanted = true;
+                    boolean needsMore = true;
                     while (!reversed.isEmpty()) {
                         Row row = reversed.remove(reversed.size() - 1);
                         run.heap.add(-row.heapBytes());
-                        isWanted = isWanted && next.add(row);
+                        needsMore = needsMore && next.add(row);
                     }
                     next.end();
                 }

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /** Plays a Redis or Valkey primary with the JSON module for one replica, because no such peer is packaged. */
-final class ScriptedPrimary implements AutoCloseable {
+final class ScriptedJsonPrimary implements AutoCloseable {
     /** An RDB file without a checksum, in which the key {@code saved} is the document [1] in encoding 3. */
     private static final String RDB =
             "REDIS0011\u00fe\0\7\5saved\u0081E\u00e2R8\u00df\u0091,\3" + "\5\3[1]\0\u00ff" + "\0".repeat(8);
@@ -26,7 +26,7 @@ final class ScriptedPrimary implements AutoCloseable {
     private Socket socket = new Socket();
     private long offset;
 
-    ScriptedPrimary() throws IOException {
+    ScriptedJsonPrimary() throws IOException {
         listener.setSoTimeout(Await.PATIENCE_MILLIS);
     }
 
