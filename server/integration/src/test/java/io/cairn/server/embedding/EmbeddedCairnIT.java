@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.embedded.EmbeddedCairn;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.tls.TestAuthority;
 import java.io.IOException;
 import java.io.InputStream;
@@ -187,10 +189,39 @@ class EmbeddedCairnIT {
                 assertTrue(slots.contains(":16383\r\n") && slots.contains("127.0.0.1\r\n:" + server.port()), slots);
             }
         }
+    }
+
+    /** A server that was left running would still lock the directory. */
+    @Test
+    void closesTheServerIfClusterModeIsDisabled() throws IOException {
         assertFails(
                 IOException.class,
                 "cluster-enabled yes",
-                with("cluster-enabled", "no").cluster()::start);
+                with("cluster-enabled", "no").cluster().directory(directory)::start);
+        try (EmbeddedCairn server = EmbeddedCairn.builder().directory(directory).start()) {
+            assertEquals("+OK\r\n", call(server, "SET", "key", "value"));
+        }
+    }
+
+    /** A node that was restored as a replica refuses to take slots. */
+    @Test
+    void closesTheServerIfItsSlotsCannotBeAssigned() throws IOException {
+        Path archive = directory.resolve("archive");
+        Path data = directory.resolve("data");
+        try (RunningServer source = RunningServer.start()) {
+            CommandRun.of("backup", "take", "-p", source.port(), archive).exited(0);
+        }
+        CommandRun.of("backup", "restore", archive, data, "--as-replica").exited(0);
+        assertFails(
+                Exception.class,
+                "restored as a replica",
+                EmbeddedCairn.builder().cluster().directory(data)::start);
+        try (EmbeddedCairn server = with("cluster-enabled", "yes")
+                .directive("cluster-port", Integer.toString(FreePort.find()))
+                .directory(data)
+                .start()) {
+            assertEquals("1", info(server, "repl_standby"));
+        }
     }
 
     @Test
