@@ -23,11 +23,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
+import org.apache.lucene.index.DirectoryReader;
+import org.apache.lucene.index.IndexCommit;
+import org.apache.lucene.index.SegmentInfos;
+import org.apache.lucene.store.Directory;
+import org.apache.lucene.store.NIOFSDirectory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests an index through crashes, corruption, a full disk and a restore. */
@@ -116,6 +123,35 @@ final class IndexRecoveryIT {
         docs.awaitAll(List.of("search_failures:1", "search_builds:1"), "INFO", "search");
         docs.assertCount(499, "red");
         assertEquals("500", docs.reply("DBSIZE"));
+    }
+
+    /** The current format shows that rewriting the commit does not itself cause a rebuild. */
+    @ParameterizedTest
+    @CsvSource({"1,0", "2,1"})
+    void isRebuiltIfItsCommitHasAnotherFormat(int format, int builds) throws IOException {
+        Node node = add(Program.IN_PROCESS).start();
+        Docs docs = new Docs(node::port).write(0, 10, "red").create().awaitIndexed();
+        node.stop();
+        Path file = LiveDirectory.files(node.directory().resolve("search")).get(0);
+        setCommitFormat(file.getParent(), format);
+        node.start();
+        docs.assertCount(10, "red");
+        docs.assertBuilds(builds);
+        assertEquals(0, docs.number("search_failures"));
+    }
+
+    /** Replaces all commits of an index with a copy of the latest one that names the given format. */
+    private static void setCommitFormat(Path index, int format) throws IOException {
+        try (Directory files = new NIOFSDirectory(index)) {
+            List<IndexCommit> replaced = DirectoryReader.listCommits(files);
+            SegmentInfos commit = SegmentInfos.readLatestCommit(files);
+            String point = commit.getUserData().get("cairn");
+            commit.setUserData(Map.of("cairn", format + point.substring(point.indexOf(' '))), true);
+            commit.commit(files);
+            for (IndexCommit each : replaced) {
+                files.deleteFile(each.getSegmentsFileName());
+            }
+        }
     }
 
     @Test
