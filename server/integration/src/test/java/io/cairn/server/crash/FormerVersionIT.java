@@ -1,6 +1,8 @@
 package io.cairn.server.crash;
 
+import static io.cairn.testing.peer.Await.awaitInfo;
 import static io.cairn.testing.peer.Await.awaitText;
+import static io.cairn.testing.peer.Await.field;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -16,17 +18,22 @@ import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.digest.DumpDigest;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
+import io.cairn.testing.nodes.Endpoint;
+import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
@@ -41,12 +48,28 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <p>Those in {@code former} are named after the commit or release that wrote them. They also contain {@code expected.rdb}, which
  * that version produced by starting on a copy of the directory and running SAVE. They hold values of all types in all
  * layouts, functions, groups with pending entries and several databases, written half before a SAVE and half after it.
- * The WAL of release 1.1.0 also has each kind of JSON write whose meaning has changed since, and its standalone sample
- * has an archive. The other two were made by killing a server that had run {@link #COMMANDS}.
+ * The WAL of release 1.1.0 also has each kind of JSON write whose meaning has changed since, and its standalone RocksDB
+ * sample has an archive. The two samples outside {@code former} were made by killing a server that had run {@link #COMMANDS}.
  */
 class FormerVersionIT {
     /** Has 300 databases, and was killed during a flush: after the flush marker, with later writes in the journal. */
     private static final String RELEASED = "ec3e8b22-rocksdb-killed";
+
+    /**
+     * Has the formats that are new in release 1.2.0, and an archive. The node had this history:
+     *
+     * <ol>
+     *   <li>It followed a scripted Redis primary, had a replica for a moment, and took a base backup.
+     *   <li>It received a write to the key {@code dialect} that gives [[21]] in Redis and [[22]] in release 1.1.
+     *   <li>It was promoted, got three search indexes, and became a standalone group of one member.
+     *   <li>After the last commit of the indexes, {@code hut:3} changed from red to blue, the red {@code hut:4} was
+     *       deleted, the red {@code hut:5} was added, and {@code trail:2} got the tag {@code long}.
+     * </ol>
+     */
+    private static final String GROUP = "1.2.0-group-killed";
+
+    /** Was killed as a replica of Redis, just after the same write to {@code dialect}. A promotion would have flushed it. */
+    private static final String REPLICA = "1.2.0-replica-killed";
 
     private static final String COMMANDS = """
             SET text value
@@ -103,14 +126,16 @@ class FormerVersionIT {
                 "1.0.0-memory-killed",
                 "1.0.0-cluster-killed",
                 "1.1.0-rocksdb-killed",
-                "1.1.0-cluster-killed"
+                "1.1.0-memory-killed",
+                "1.1.0-cluster-killed",
+                GROUP,
+                REPLICA
             })
     void opensTheDirectoryOfAReleasedVersion(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
         DumpDigest.Sum expected = digest(directory.resolve("expected.rdb"));
         assertTrue(expected.keys() >= 18, name + " " + expected);
         Path data = directory.resolve("data");
-        boolean isNode = name.contains("cluster");
         requireHealthy(data);
         String engine = name.contains("memory") ? "memory" : "rocksdb";
         String databases = name.equals(RELEASED) ? "300" : "16";
@@ -119,11 +144,13 @@ class FormerVersionIT {
             keepJournal(data);
         }
         for (int start = 0; start < 2; start++) {
-            try (RunningServer server = isNode ? RunningServer.clusterNode(options) : RunningServer.start(options);
+            try (RunningServer server = start(name, options);
                     RespClient client = new RespClient(server.port())) {
                 assertEquals(expected, saved(client, data), "start " + start);
-                if (isNode) {
+                if (name.contains("cluster")) {
                     awaitText("cluster_state:ok", () -> client.text("CLUSTER", "INFO"));
+                } else if (name.equals(GROUP)) {
+                    awaitInfo(client, "group_state:ok");
                 }
                 assertEquals("another", client.text("FCALL", "north", "1", "text"));
                 client.succeed("SET", "text", "another"); // it can be written to, and the next start runs that
@@ -131,6 +158,110 @@ class FormerVersionIT {
             Files.delete(data.resolve("dump.rdb"));
         }
         requireHealthy(data);
+    }
+
+    /** Starts a server of the kind that wrote a sample. */
+    private static RunningServer start(String name, String... options) throws IOException {
+        if (name.contains("cluster")) {
+            return RunningServer.clusterNode(options);
+        }
+        List<String> all = new ArrayList<>(List.of(options));
+        if (name.equals(GROUP)) {
+            all.addAll(List.of("--group-enabled", "yes", "--min-replicas-to-ack", "0"));
+            all.addAll(List.of("--cluster-port", Integer.toString(FreePort.find())));
+        }
+        return RunningServer.start(all.toArray(String[]::new));
+    }
+
+    @Test
+    void replaysTheWalOfRelease12InItsDialect() throws IOException {
+        unpack("former/" + REPLICA + ".zip", directory);
+        Path data = directory.resolve("data");
+        String dialects = Files.readString(data.resolve("CURRENT")).split(" ", -1)[5];
+        long redisOffset = Long.parseLong(dialects.substring(0, dialects.indexOf(":redis")));
+        assertTrue(new DirectoryCheck(data).run().appliedOffset() <= redisOffset, "the write is only in the WAL");
+        try (RunningServer server = RunningServer.start("--dir", data.toString());
+                RespClient client = new RespClient(server.port())) {
+            assertEquals("[[21]]", client.text("JSON.GET", "dialect"));
+        }
+    }
+
+    @Test
+    void keepsTheIndexesAndTheGroupOfRelease12() throws IOException {
+        unpack("former/" + GROUP + ".zip", directory);
+        Path data = directory.resolve("data");
+        String id = Files.readString(data.resolve("group.conf")).split(" ", -1)[0];
+        try (RunningServer server = start(GROUP, "--dir", data.toString(), "--search-timeout", "0");
+                RespClient client = new RespClient(server.port())) {
+            assertEquals(id, client.text("GROUP", "MYID"));
+            assertSearchResults(client);
+            assertEquals("0", field(client.text("INFO", "search"), "search_builds"));
+        }
+    }
+
+    /** Only the refusal of a repair shows the known peers. */
+    @Test
+    void knowsThePeersOfRelease12() throws IOException {
+        unpack("former/" + GROUP + ".zip", directory);
+        Path data = directory.resolve("data");
+        List<String> peers = Files.readAllLines(data.resolve("PEERS"));
+        assertEquals(2, peers.size());
+        Flips.flip(data, "marker-of-the-random-value");
+        try (RunningServer server = start(GROUP, "--dir", data.toString());
+                RespClient client = new RespClient(server.port())) {
+            Flips.scrub(client);
+            String refusal = String.valueOf(client.call("REPAIR"));
+            assertTrue(refusal.contains(String.join(", ", peers)), refusal);
+        }
+    }
+
+    @Test
+    void restoresTheArchiveOfRelease12() throws IOException {
+        unpack("former/" + GROUP + ".zip", directory);
+        Path data = directory.resolve("restored");
+        CommandRun.of("backup", "restore", directory.resolve("archive"), data).exited(0);
+        try (RunningServer server = RunningServer.start("--dir", data.toString(), "--search-timeout", "0");
+                RespClient client = new RespClient(server.port())) {
+            assertEquals("[[21]]", client.text("JSON.GET", "dialect"));
+            assertEquals(digest(directory.resolve("expected.rdb")), saved(client, data));
+            assertSearchResults(client);
+        }
+    }
+
+    /** Queries each kind of field in the indexes of {@link #GROUP}. */
+    private static void assertSearchResults(RespClient client) throws IOException {
+        assertEquals("hut:1", search(client, "huts", "walked"));
+        assertEquals("hut:1", search(client, "huts", "\"north ridge\""));
+        assertEquals("hut:1 hut:5", search(client, "huts", "@colour:{red}"));
+        assertEquals("hut:2 hut:3", search(client, "shelters", "@colour:{blue}"));
+        assertEquals("hut:2 hut:3", search(client, "huts", "@height:[2000 4000]"));
+        assertEquals("hut:2", search(client, "huts", "@place:[8 46 10 km]"));
+        assertEquals("trail:1 trail:2", search(client, "trails", "@tags:{long}"));
+
+        // The vector of hut:N is (N, 0). Those of the points form a grid of 50 by 42, and have an HNSW graph.
+        assertEquals("hut:2", nearest(client, "huts", "", 2, 0));
+        assertEquals("point:1007", nearest(client, "points", " EF_RUNTIME 100", 7, 20));
+    }
+
+    private static String nearest(RespClient client, String index, String options, float x, float y)
+            throws IOException {
+        byte[] vector = ByteBuffer.allocate(2 * Float.BYTES)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .putFloat(x)
+                .putFloat(y)
+                .array();
+        return search(client, index, "*=>[KNN 1 @v $vector" + options + "]", "PARAMS", 2, "vector", vector);
+    }
+
+    /** Returns the matching keys in alphabetical order. */
+    private static String search(RespClient client, String index, String query, Object... options) throws IOException {
+        List<Object> command = new ArrayList<>(List.of("FT.SEARCH", index, query, "NOCONTENT", "DIALECT", 2));
+        command.addAll(List.of(options));
+        return client.list(command.toArray()).stream()
+                .skip(1)
+                .map(Endpoint::format)
+                .sorted()
+                .collect(Collectors.joining(" "));
     }
 
     @Test
