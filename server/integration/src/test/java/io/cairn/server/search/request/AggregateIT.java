@@ -54,7 +54,7 @@ final class AggregateIT {
     @BeforeEach
     void fill() {
         s.succeed("FLUSHALL");
-        s.succeed("FT.CREATE i SCHEMA kind TAG SORTABLE n NUMERIC name TEXT");
+        s.create("i", "SCHEMA kind TAG SORTABLE n NUMERIC name TEXT");
     }
 
     @AfterAll

@@ -121,7 +121,7 @@ final class SearchCommandsIT {
     @BeforeEach
     void fill() {
         s.succeed("FLUSHALL");
-        s.succeed("FT.CREATE i " + SCHEMA);
+        s.create("i", SCHEMA);
         write();
     }
 

@@ -90,6 +90,12 @@ final class SearchServer implements AutoCloseable {
         assertFalse(reply.startsWith("-"), reply);
     }
 
+    /** Creates an index and waits for its build, which would index the next writes in the order of their keys. */
+    void create(String index, String definition) {
+        succeed("FT.CREATE " + index + " " + definition);
+        succeed("FT.SEARCH ? * LIMIT 0 0", index);
+    }
+
     void fill(int count, IntFunction<String[]> command) {
         for (int from = 0; from < count; from += 500) {
             client.pipeline(IntStream.range(from, Math.min(count, from + 500))
