@@ -10,11 +10,11 @@ import redis.clients.jedis.Jedis;
  *
  * <p><i>Immutable.</i>
  */
-record Endpoint(String host, int port) {
+public record Endpoint(String host, int port) {
     private static final int TIMEOUT_MILLIS = 60_000;
 
     /** Opens a new connection. */
-    Jedis client() {
+    public Jedis client() {
         return new Jedis(
                 new HostAndPort(host, port),
                 DefaultJedisClientConfig.builder()

@@ -2,7 +2,7 @@ package io.cairn.bench.soak;
 
 import static io.cairn.server.command.TextBytes.ascii;
 
-import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.Endpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -40,13 +40,13 @@ final class Client {
     /** The longest time between two complete pipelines at the fixed rate. Its reader resets it. */
     final AtomicLong longestGapNanos = new AtomicLong();
 
-    private final List<ServerProcess> nodes;
+    private final List<Endpoint> nodes;
     private final Consumer<String> failures;
     private @Nullable Jedis jedis;
     private int node;
     private long pipelines;
 
-    Client(List<ServerProcess> nodes, Consumer<String> failures) {
+    Client(List<Endpoint> nodes, Consumer<String> failures) {
         this.nodes = nodes;
         this.failures = failures;
     }

@@ -1,5 +1,8 @@
 package io.cairn.bench.soak;
 
+import static io.cairn.server.command.TextBytes.ascii;
+
+import io.cairn.bench.process.Endpoint;
 import io.cairn.bench.process.MemoryLimit;
 import io.cairn.bench.process.Program;
 import io.cairn.bench.process.Scratch;
@@ -20,7 +23,7 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Three nodes that form one shard and elect their primary.
+ * Three nodes that elect their primary, as the only shard of a cluster or as a standalone group.
  *
  * <p>The first node writes the archive. No failover restarts it, because a leak shows only in a long-lived process.
  *
@@ -42,28 +45,36 @@ final class Shard implements AutoCloseable {
     }
 
     private final Path cairn;
+    private final boolean isGroup;
     private final List<ServerProcess> nodes = new ArrayList<>();
+    private final List<Endpoint> endpoints = new ArrayList<>();
     private final List<MemoryLimit> limits = new ArrayList<>();
     private final Map<Long, Long> fullResyncsByPid = new HashMap<>();
     private String[] archiveDirectives = {};
 
-    Shard(Path cairn) {
+    Shard(Path cairn, boolean isGroup) {
         this.cairn = cairn;
+        this.isGroup = isGroup;
     }
 
-    /** Starts the nodes in subdirectories, each under a memory limit unless it is 0, and creates the cluster. */
+    /** The word that begins the mode's directive, its command and its subcommand of {@code cairn}. */
+    String mode() {
+        return isGroup ? "group" : "cluster";
+    }
+
+    /** Starts the nodes in subdirectories, each under a memory limit unless it is 0, and joins them. */
     void create(Path directory, long memoryBytes, @Nullable String heap) throws IOException, InterruptedException {
-        List<Object> create = new ArrayList<>(List.of("cluster", "create"));
+        List<Object> create = new ArrayList<>(List.of(mode(), "create"));
         for (String name : List.of("a", "b", "c")) {
-            String directives = "--cluster-enabled yes --cluster-node-timeout 5000 --min-replicas-to-ack 1"
+            String directives = "--" + mode() + "-enabled yes --cluster-node-timeout 5000 --min-replicas-to-ack 1"
                     + " --wal-segment-bytes 16mb --wal-retention-bytes 128mb --replaced-data-retention-seconds 600"
                     + " --cluster-port " + ServerProcess.freePort();
+            int port = ServerProcess.freePort();
+            int clientPort = isGroup ? ServerProcess.freePort() : port;
+            directives += isGroup ? " --primary-port " + clientPort : "";
+            endpoints.add(new Endpoint("127.0.0.1", clientPort));
             ServerProcess node = ServerProcess.peer(
-                    name,
-                    cairn.resolveSibling("cairn-server").toString(),
-                    directory.resolve(name),
-                    ServerProcess.freePort(),
-                    directives.split(" "));
+                    name, cairn.resolveSibling("cairn-server").toString(), directory.resolve(name), port, directives.split(" "));
             nodes.add(node);
             if (memoryBytes > 0) {
                 MemoryLimit limit = MemoryLimit.of("cairn-soak-" + name, memoryBytes);
@@ -103,6 +114,11 @@ final class Shard implements AutoCloseable {
 
     List<ServerProcess> nodes() {
         return nodes;
+    }
+
+    /** The addresses for clients. In a group they are the primary ports, so the replicas relay. */
+    List<Endpoint> endpoints() {
+        return endpoints;
     }
 
     ServerProcess longLived() {
@@ -146,14 +162,14 @@ final class Shard implements AutoCloseable {
         return primaries + " -> " + awaitPrimary().name();
     }
 
-    /** Runs CLUSTER FAILOVER unless the node is the primary already. It first gets a minute to reduce its apply lag. */
+    /** Runs a manual failover unless the node is the primary already. It first gets a minute to reduce its apply lag. */
     void promote(ServerProcess node) throws IOException, InterruptedException {
         if (!awaitPrimary().equals(node)) {
             within(CATCH_UP_NANOS, () -> hasLittleApplyLag(node)); // Under overload, only the pause lets it catch up.
             try (Jedis jedis = node.client()) {
-                jedis.clusterFailover();
+                jedis.sendCommand(() -> ascii(mode()), "FAILOVER");
             }
-            await("CLUSTER FAILOVER to promote node " + node.name(), () -> isPrimary(node));
+            await("a manual failover to promote node " + node.name(), () -> isPrimary(node));
         }
     }
 

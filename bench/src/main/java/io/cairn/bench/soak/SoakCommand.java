@@ -21,6 +21,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
@@ -72,6 +73,12 @@ public final class SoakCommand implements Callable<Integer> {
                     + " kept after a failure")
     private @Nullable Path keptDirectory;
 
+    @Option(names = "--group", description = "Run a standalone group instead of a cluster of one shard")
+    private boolean isGroup;
+
+    @Option(names = "--search", description = "Add hashes with a search index, and check the results of searches")
+    private boolean hasSearch;
+
     @Option(names = "--minutes", description = "The duration, without loading and verification")
     private double minutes = 60;
 
@@ -119,16 +126,21 @@ public final class SoakCommand implements Callable<Integer> {
         Path launcher = cairn == null ? Scratch.root().resolve("bin/cairn") : cairn;
         long dataBytes = (long) (ratio * ((megabytes == 0 ? DEFAULT_MEGABYTES : megabytes) << 20));
         Report report = new Report("Cairn: soak test").fact("minutes", minutes);
-        Workload workload = new Workload(dataBytes, interval(60, 12), seed);
-        try (Shard shard = new Shard(launcher.toRealPath())) {
+        Workload workload = new Workload(dataBytes, interval(60, 12), seed, hasSearch);
+        try (Shard shard = new Shard(launcher.toRealPath(), isGroup)) {
             String memory = megabytes == 0 ? "no memory limit" : megabytes + " MiB per node";
             print("%s, %s, seed %d, in %s", shard.tool("--version").orThrow(), memory, seed, directory);
             shard.create(directory, megabytes << 20, heap);
+            if (hasSearch) {
+                try (Jedis primary = shard.awaitPrimary().client()) {
+                    Documents.createIndex(primary);
+                }
+            }
             print("loading %,d MiB in %,d keys", dataBytes >> 20, workload.keys());
-            new Client(shard.nodes(), this::fail).complete(workload.load());
+            new Client(shard.endpoints(), this::fail).complete(workload.load());
             shard.restartWithArchive(archive(), interval(300, 12));
 
-            Client client = new Client(shard.nodes(), this::fail);
+            Client client = new Client(shard.endpoints(), this::fail);
             soak(shard, client, workload);
             attempt("stopping the backups", shard::stopBackups);
             ResultTable usage = resources.judge(megabytes == 0 ? growth -> {} : this::fail);
@@ -137,6 +149,9 @@ public final class SoakCommand implements Callable<Integer> {
             attempt("reading back", () -> readBack(client, workload));
             attempt("expiry", () -> awaitExpiry(shard, workload.keys()));
             attempt("comparing the replicas", () -> compareReplicas(shard));
+            if (hasSearch) {
+                attempt("comparing the indexes", () -> compareIndexes(shard));
+            }
             attempt("comparing a restore", () -> compareRestore(shard));
             attempt("reading the logs", () -> reportIncidents(shard));
         }
@@ -243,6 +258,19 @@ public final class SoakCommand implements Callable<Integer> {
         print("%s", shard.tool("check-replicas", "-p", port, "--rate", 1000).orThrow());
     }
 
+    private void compareIndexes(Shard shard) {
+        Set<String> digests = new TreeSet<>();
+        for (ServerProcess node : shard.nodes()) {
+            try (Jedis jedis = node.client()) {
+                digests.add(Documents.digest(jedis));
+            }
+        }
+        print("indexes: %s", digests);
+        if (digests.size() > 1) {
+            fail("the indexes of the nodes differ");
+        }
+    }
+
     private void compareRestore(Shard shard) throws IOException, InterruptedException {
         ServerProcess primary = shard.longLived();
         shard.promote(primary);
@@ -257,7 +285,7 @@ public final class SoakCommand implements Callable<Integer> {
                 Scratch.delete(replica.directory());
             }
         }
-        Path config = Files.writeString(directory.resolve("tools.conf"), "cluster-enabled yes\nmemory-budget 1gb\n");
+        Path config = Files.writeString(directory.resolve("tools.conf"), shard.mode() + "-enabled yes\nmemory-budget 1gb\n");
         Path restored = directory.resolve("restored");
         // The oldest base backup has the most WAL to replay. The latest one may have none.
         String backups = shard.tool("backup", "list", archive()).orThrow();

@@ -28,6 +28,10 @@ final class Workload {
     private static final int ELEMENTS = 100;
     private static final int MEMBER_BYTES = 100;
     private static final int HOT_KEYS = 4;
+
+    /** What search adds to the data, and its share of the operations. */
+    private static final int DOCUMENTS_PERCENT = 5;
+
     private static final int SESSIONS = 100_000;
     private static final long YEAR_SECONDS = 365 * 86_400;
     private static final String REPLACE_MEMBER = """
@@ -61,8 +65,10 @@ final class Workload {
     private final long ttlSeconds;
     private final SplittableRandom random;
     private final Ledger ledger;
+    private final @Nullable Documents documents;
 
-    Workload(long dataBytes, long ttlSeconds, long seed) {
+    Workload(long dataBytes, long ttlSeconds, long seed, boolean hasSearch) {
+        this.documents = hasSearch ? new Documents(dataBytes * DOCUMENTS_PERCENT / 100, seed) : null;
         this.dataBytes = dataBytes;
         this.ttlSeconds = ttlSeconds;
         this.random = new SplittableRandom(seed);
@@ -75,13 +81,14 @@ final class Workload {
 
     /** Returns the number of keys once the short TTLs have passed. */
     long keys() {
-        return Stream.of(Type.values()).mapToLong(this::count).sum();
+        return Stream.of(Type.values()).mapToLong(this::count).sum() + (documents == null ? 0 : documents.count());
     }
 
     /** Returns the requests that create each key. Each list can be repeated after an error. */
     Stream<List<Request>> load() {
-        return Stream.of(Type.values())
+        Stream<List<Request>> keys = Stream.of(Type.values())
                 .flatMap(type -> IntStream.range(0, count(type)).mapToObj(number -> create(type, number)));
+        return documents == null ? keys : Stream.concat(keys, documents.load());
     }
 
     /** Returns a read of each string that has been overwritten. */
@@ -93,6 +100,9 @@ final class Workload {
 
     /** Returns the requests of a random operation. */
     List<Request> next() {
+        if (documents != null && random.nextInt(100) < DOCUMENTS_PERCENT) {
+            return documents.next();
+        }
         return switch (random.nextInt(22)) {
             case 0, 1, 2, 3, 4 -> List.of(overwrite(random.nextInt(count(Type.STRING))));
             case 5, 6, 7, 8, 9 -> List.of(get(random.nextInt(count(Type.STRING))));
