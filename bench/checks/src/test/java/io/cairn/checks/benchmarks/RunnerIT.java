@@ -11,13 +11,16 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Smoke-tests each benchmark, with counts that are too small for meaningful results. */
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
 class RunnerIT {
     @TempDir
     Path directory;
@@ -51,7 +54,7 @@ class RunnerIT {
     @Test
     @Tag("full")
     void drawsThroughputAgainstEventLoops() throws Exception {
-        String printed = run("event-loops --loops 1,3 --keys 1000 --clients 2 --warmup 0 --seconds 0.3 --rounds 1");
+        String printed = run("event-loops --loops 1,3 --keys 1000 --clients 2 --warmup 1 --seconds 2 --rounds 1");
         assertEquals(2, count(printed, "\n  1 +[1-9][0-9,]* +1\\.00 .*\n  3 +[1-9]"), printed); // for SET and GET
         assertTrue(Files.readString(directory.resolve("report.html")).contains("\"categories\":[\"1\",\"3\"]"));
     }

@@ -33,10 +33,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.Options;
@@ -49,6 +51,7 @@ import org.rocksdb.SstFileReader;
  *
  * <p>Each flip prints the number of keys that it has cost.
  */
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
 final class BitFlipIT {
     /** A data block has 4 KiB, and the shortest row of the data takes about 20 bytes in it. */
     private static final int MAX_KEYS_PER_BLOCK = 210;

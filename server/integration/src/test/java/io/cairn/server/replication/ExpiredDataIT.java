@@ -42,6 +42,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
  * WAL must say what the primary did with them. After each command, a replica must store exactly what the primary
  * stores, and so must a server that recovers from the WAL.
  */
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
 final class ExpiredDataIT {
     private static final long START_MILLIS = 1_800_000_000_000L;
     private static final int TRIALS = Tier.choose(8, 60);

@@ -22,12 +22,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Compares searches with a scan of a {@link Model}. Random writes alternate with events in a random order, and after
  * each both the primary and its replica must agree with the model. One of them is a process, so that it can be killed.
  */
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
 class SearchModelIT {
     private static final int KEYS_PER_PREFIX = 200;
     private static final int UNITS = Tier.choose(4, 30);
