@@ -44,8 +44,6 @@ public final class RequestDecoder {
     private static final int UNAUTHENTICATED_ARGS = 10;
     private static final int UNAUTHENTICATED_BULK_BYTES = 16 << 10;
     private static final int FIRST_ARGS = 16;
-    private static final int SMALL_DIGITS = 4; // of a length that even an unauthenticated client may send
-    private static final int MIN_ARG_BYTES = 7; // with one byte of data
     private static final byte[] NOTHING = new byte[0];
     private static final byte[][] NO_ARGS = new byte[0][];
 
@@ -269,10 +267,6 @@ public final class RequestDecoder {
                     if (window[at] != '*' && isStream) {
                         return keepalive();
                     }
-                    byte[][] small = window[at] == '*' ? smallRequest() : null;
-                    if (small != null) {
-                        return small;
-                    }
                     state = window[at] == '*' ? State.COUNT : State.INLINE;
                 }
                 case INLINE -> {
@@ -300,48 +294,6 @@ public final class RequestDecoder {
                 }
             }
         }
-    }
-
-    /**
-     * Decodes the usual request in one pass: it is complete and well-formed, and has few and short arguments. For any
-     * other it consumes nothing and returns null, so that all errors and limits are left to the states.
-     */
-    private byte @Nullable [][] smallRequest() {
-        byte[] in = window;
-        int from = at + 4; // after "*N" and CRLF
-        int number = from <= end && isLineEnd(in, from - 2) ? in[at + 1] - '0' : 0;
-        if (number < 1 || number > 9 || keptBytes != Integer.MAX_VALUE || keptBytesByName != null) {
-            return null;
-        }
-        byte[][] request = new byte[number][];
-        long heap = 0;
-        for (int i = 0; i < number; i++) {
-            if (end - from < MIN_ARG_BYTES || in[from] != '$' || in[from + 1] < '1' || in[from + 1] > '9') {
-                return null;
-            }
-            int bytes = 0;
-            int digitsEnd = from + 1 + SMALL_DIGITS;
-            for (from++; from < digitsEnd && in[from] >= '0' && in[from] <= '9'; from++) {
-                bytes = bytes * 10 + in[from] - '0';
-            }
-            heap += ARG_BYTES + bytes;
-            if (end - from < bytes + 4
-                    || !isLineEnd(in, from)
-                    || !isLineEnd(in, from + 2 + bytes)
-                    || heap > allowedBytes
-                    || bytes > maxBulkBytes) {
-                return null;
-            }
-            request[i] = Arrays.copyOfRange(in, from + 2, from + 2 + bytes);
-            from += bytes + 4;
-        }
-        at = from;
-        heapBytes = heap;
-        return finish(request);
-    }
-
-    private static boolean isLineEnd(byte[] in, int index) {
-        return in[index] == '\r' && in[index + 1] == '\n';
     }
 
     private byte[][] keepalive() {
@@ -413,13 +365,9 @@ public final class RequestDecoder {
     private byte[][] complete() {
         byte[][] request = args.length == count ? args : Arrays.copyOf(args, count);
         args = NO_ARGS;
-        state = State.REQUEST;
-        return finish(request);
-    }
-
-    private byte[][] finish(byte[][] request) {
         allowedBytes = freeBytes;
         grantedBytes = 0;
+        state = State.REQUEST;
         return request;
     }
 

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.testing.Seeded;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -98,61 +97,6 @@ class RequestDecoderTest {
             assertEquals(expected, read, "pieces of at most " + largest);
             assertEquals(0, rest.length);
         }
-    }
-
-    /** A small request is decoded in one pass only if it has arrived completely. */
-    @Seeded(runs = 5)
-    void acceptsAndRefusesTheSameInOnePassAsByteByByte(long seed) {
-        Random random = new Random(seed);
-        for (int round = 0; round < 3000; round++) {
-            StringBuilder text = new StringBuilder();
-            for (int requests = 0; requests < 2; requests++) {
-                int count = 1 + random.nextInt(random.nextInt(8) == 0 ? 12 : 3);
-                text.append('*').append(count).append("\r\n");
-                for (int arg = 0; arg < count; arg++) {
-                    int length = random.nextInt(500) == 0 ? 9998 + random.nextInt(4) : random.nextInt(13);
-                    text.append('$').append(length).append("\r\n" + "7".repeat(length) + "\r\n");
-                }
-            }
-            for (int faults = random.nextInt(3); faults > 0; faults--) {
-                int at = random.nextInt(text.length());
-                text.replace(at, at + random.nextInt(2), "" + "*$-019:/x\r\n".charAt(random.nextInt(11)));
-            }
-            byte[] data = bytes(text.substring(0, text.length() - random.nextInt(2) * random.nextInt(9)));
-            int kind = random.nextInt(5);
-            assertEquals(decode(kind, data, 1), decode(kind, data, data.length), text::toString);
-        }
-    }
-
-    /** Returns the requests with their heap sizes, and the error that ends them. */
-    private static List<String> decode(int kind, byte[] data, int stepBytes) {
-        RequestDecoder decoder = kind < 2
-                ? RequestDecoder.ofClient()
-                : kind == 2 ? RequestDecoder.ofStream(5) : RequestDecoder.ofStream();
-        decoder.authenticated(kind != 0);
-        if (kind == 1) {
-            decoder.limits(11, Long.MAX_VALUE, Long.MAX_VALUE);
-        }
-        List<String> results = new ArrayList<>();
-        ByteBuffer buffer = ByteBuffer.wrap(data).limit(0);
-        try {
-            while (buffer.limit() < data.length) {
-                buffer.limit(buffer.limit() + stepBytes);
-                for (byte[][] args = next(decoder, buffer, kind); args != null; args = next(decoder, buffer, kind)) {
-                    results.add(texts(List.<byte[][]>of(args)) + " " + decoder.requestHeapBytes());
-                }
-            }
-        } catch (ProtocolException e) {
-            results.add(e.getMessage());
-        }
-        return results;
-    }
-
-    private static byte[][] next(RequestDecoder decoder, ByteBuffer buffer, int kind) {
-        if (kind == 4) {
-            decoder.failAbove(90);
-        }
-        return decoder.next(buffer);
     }
 
     private static List<String> stream(String text) {

@@ -101,7 +101,6 @@ final class ClientRun {
     private final RequestReservation reservation;
     private State state = State.IDLE;
     private long readyBytes;
-    private boolean hasNewRequests; // none of the decoded requests has run yet
 
     private List<Request> offloaded = List.of();
     private boolean wasThrottled; // exempts the next command from throttling
@@ -152,7 +151,6 @@ final class ClientRun {
     /** Schedules a decoded request for the end of the loop iteration. */
     void ready() {
         beReady();
-        hasNewRequests = true;
         loop.ready(connection);
     }
 
@@ -220,10 +218,6 @@ final class ClientRun {
             loop.messages().handFirst();
         }
         simpleRun.reset();
-        if (hasNewRequests) {
-            hasNewRequests = false;
-            loop.fetchLate(connection);
-        }
         try {
             for (int ran = 0; !mustWait(); ran++) {
                 // Run at least one command: this client's input may be what keeps the iteration from ending.

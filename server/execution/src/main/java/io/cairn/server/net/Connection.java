@@ -18,7 +18,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.io.IOException;
-import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
@@ -101,7 +100,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     }
 
     @Override
-    public Collection<ParsedRequest> ahead() {
+    public Iterable<ParsedRequest> ahead() {
         return requestQueue.ahead();
     }
 

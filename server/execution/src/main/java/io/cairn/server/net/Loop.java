@@ -294,12 +294,7 @@ final class Loop {
 
     /** Prefetches the rows of a connection's next requests into the CPU cache. */
     void fetch(Connection connection) {
-        fetching.run(connection);
-    }
-
-    /** Prefetches for a connection that is about to run, unless the start of the iteration has done so. */
-    void fetchLate(Connection connection) {
-        fetching.beforeClient(connection);
+        fetching.run(List.of(connection));
     }
 
     /** Opens the batch for the next command, unless it is open already. */
@@ -485,7 +480,7 @@ final class Loop {
         iterationCommands = 0;
         busyNanos = worker.busyNanos();
         try {
-            fetching.beforeIteration(ready);
+            fetching.run(ready);
         } finally { // a failed prefetch must not stall the loop
             runReaders();
             boolean ranUnfinished = false;

@@ -6,7 +6,6 @@ import io.cairn.server.command.CommandTable;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -246,7 +245,7 @@ final class RequestQueue {
     }
 
     /** Decoded requests that are waiting to run. */
-    Collection<ParsedRequest> ahead() {
+    Iterable<ParsedRequest> ahead() {
         return ahead;
     }
 
