@@ -59,7 +59,7 @@ public final class SoakCommand implements Callable<Integer> {
             Pattern.compile("\\S+ \\S+ (WARN|ERROR) +.+? ([A-Z]\\w+ .*?)( \\w+=.*)?");
 
     /** The error that a primary is expected to log when its disk hangs. */
-    private static final String STEP_DOWN = "ERROR StepDown unable to write";
+    private static final String STEP_DOWN = "ERROR StepDown unable to commit and answer";
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
