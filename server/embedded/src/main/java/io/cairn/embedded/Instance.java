@@ -10,6 +10,7 @@ import io.cairn.server.Server;
 import io.cairn.server.Version;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.Topology;
+import io.cairn.server.command.CommandException;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigFile;
@@ -87,7 +88,7 @@ record Instance(Server server) implements Closeable, IntSupplier, Runnable {
             return new Instance(server);
         } catch (ConfigException e) {
             throw new IllegalArgumentException("invalid configuration: " + e.getMessage(), e);
-        } catch (IOException | StorageException e) {
+        } catch (IOException | StorageException | CommandException e) {
             throw new IOException(Main.reason(e), e);
         } catch (NoClassDefFoundError e) {
             throw new IOException(

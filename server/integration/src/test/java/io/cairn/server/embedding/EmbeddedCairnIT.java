@@ -213,7 +213,7 @@ class EmbeddedCairnIT {
         }
         CommandRun.of("backup", "restore", archive, data, "--as-replica").exited(0);
         assertFails(
-                Exception.class,
+                IOException.class,
                 "restored as a replica",
                 EmbeddedCairn.builder().cluster().directory(data)::start);
         try (EmbeddedCairn server = with("cluster-enabled", "yes")
