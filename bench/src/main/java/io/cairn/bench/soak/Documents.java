@@ -63,11 +63,13 @@ final class Documents {
         int number = random.nextInt(count());
         String owner = "@owner:{" + number % owners + "}";
         if (random.nextBoolean()) {
-            return List.of(new Request(false, List.of((long) PER_OWNER)::equals, "FT.SEARCH", INDEX, owner, "LIMIT", 0, 0));
+            return List.of(
+                    new Request(false, List.of((long) PER_OWNER)::equals, "FT.SEARCH", INDEX, owner, "LIMIT", 0, 0));
         }
         Request write = rewrite(number);
         String query = owner + " @version:[" + version + " " + version + "]";
-        return List.of(write, new Request(false, reply -> isOnly(number, reply), "FT.SEARCH", INDEX, query, "NOCONTENT"));
+        return List.of(
+                write, new Request(false, reply -> isOnly(number, reply), "FT.SEARCH", INDEX, query, "NOCONTENT"));
     }
 
     private static boolean isOnly(int number, @Nullable Object reply) {
@@ -78,7 +80,8 @@ final class Documents {
     }
 
     private Request rewrite(int number) {
-        String text = random.ints(WORDS, 0, VOCABULARY).mapToObj(word -> "w" + word).collect(Collectors.joining(" "));
+        String text =
+                random.ints(WORDS, 0, VOCABULARY).mapToObj(word -> "w" + word).collect(Collectors.joining(" "));
         byte[] payload = new byte[DOCUMENT_BYTES - text.length()];
         random.nextBytes(payload);
         String key = KeyLoader.name(PREFIX, number);

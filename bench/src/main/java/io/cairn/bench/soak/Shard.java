@@ -74,7 +74,11 @@ final class Shard implements AutoCloseable {
             directives += isGroup ? " --primary-port " + clientPort : "";
             endpoints.add(new Endpoint("127.0.0.1", clientPort));
             ServerProcess node = ServerProcess.peer(
-                    name, cairn.resolveSibling("cairn-server").toString(), directory.resolve(name), port, directives.split(" "));
+                    name,
+                    cairn.resolveSibling("cairn-server").toString(),
+                    directory.resolve(name),
+                    port,
+                    directives.split(" "));
             nodes.add(node);
             if (memoryBytes > 0) {
                 MemoryLimit limit = MemoryLimit.of("cairn-soak-" + name, memoryBytes);

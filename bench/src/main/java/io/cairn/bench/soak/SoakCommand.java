@@ -285,7 +285,8 @@ public final class SoakCommand implements Callable<Integer> {
                 Scratch.delete(replica.directory());
             }
         }
-        Path config = Files.writeString(directory.resolve("tools.conf"), shard.mode() + "-enabled yes\nmemory-budget 1gb\n");
+        Path config =
+                Files.writeString(directory.resolve("tools.conf"), shard.mode() + "-enabled yes\nmemory-budget 1gb\n");
         Path restored = directory.resolve("restored");
         // The oldest base backup has the most WAL to replay. The latest one may have none.
         String backups = shard.tool("backup", "list", archive()).orThrow();

@@ -34,8 +34,7 @@ final class VectorSearchIT {
     }
 
     private void create(String metric) {
-        s.create(metric, "SCHEMA kind TAG v VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC "
-                + metric);
+        s.create(metric, "SCHEMA kind TAG v VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC " + metric);
         s.succeed("HSET far kind a v ?", blob(0, 4));
         s.succeed("HSET near kind b v ?", blob(1, 0));
         s.succeed("HSET mid kind a v ?", blob(-2, 0));
