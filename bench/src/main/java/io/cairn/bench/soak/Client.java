@@ -24,7 +24,7 @@ import redis.clients.jedis.exceptions.JedisException;
  */
 final class Client {
     private static final Set<String> FAILOVER_ERRORS =
-            Set.of("MOVED", "CLUSTERDOWN", "NOREPLICAS", "LOADING", "TRYAGAIN", "READONLY", "MASTERDOWN");
+            Set.of("MOVED", "CLUSTERDOWN", "NOREPLICAS", "LOADING", "TRYAGAIN", "READONLY", "MASTERDOWN", "INDEXING");
     private static final int BULK_PIPELINE = 500;
     private static final int PIPELINES_PER_SECOND = 20;
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);

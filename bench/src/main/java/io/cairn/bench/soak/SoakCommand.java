@@ -150,7 +150,7 @@ public final class SoakCommand implements Callable<Integer> {
             attempt("expiry", () -> awaitExpiry(shard, workload.keys()));
             attempt("comparing the replicas", () -> compareReplicas(shard));
             if (hasSearch) {
-                attempt("comparing the indexes", () -> compareIndexes(shard));
+                attempt("comparing the indexes", () -> compareIndexes(shard, workload.documents()));
             }
             attempt("comparing a restore", () -> compareRestore(shard));
             attempt("reading the logs", () -> reportIncidents(shard));
@@ -258,7 +258,7 @@ public final class SoakCommand implements Callable<Integer> {
         print("%s", shard.tool("check-replicas", "-p", port, "--rate", 1000).orThrow());
     }
 
-    private void compareIndexes(Shard shard) {
+    private void compareIndexes(Shard shard, int documents) {
         Set<String> digests = new TreeSet<>();
         for (ServerProcess node : shard.nodes()) {
             try (Jedis jedis = node.client()) {
@@ -266,8 +266,8 @@ public final class SoakCommand implements Callable<Integer> {
             }
         }
         print("indexes: %s", digests);
-        if (digests.size() > 1) {
-            fail("the indexes of the nodes differ");
+        if (digests.size() > 1 || !digests.iterator().next().startsWith("[documents, " + documents + ",")) {
+            fail("the indexes of the nodes differ, or do not have " + documents + " documents");
         }
     }
 

@@ -81,7 +81,12 @@ final class Workload {
 
     /** Returns the number of keys once the short TTLs have passed. */
     long keys() {
-        return Stream.of(Type.values()).mapToLong(this::count).sum() + (documents == null ? 0 : documents.count());
+        return Stream.of(Type.values()).mapToLong(this::count).sum() + documents();
+    }
+
+    /** Returns the number of keys in the search index. */
+    int documents() {
+        return documents == null ? 0 : documents.count();
     }
 
     /** Returns the requests that create each key. Each list can be repeated after an error. */

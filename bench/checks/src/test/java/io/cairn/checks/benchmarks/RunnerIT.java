@@ -16,6 +16,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -204,6 +206,15 @@ class RunnerIT {
             CommandLine line = Main.commandLine().setErr(new PrintWriter(new StringWriter()));
             assertEquals(2, line.execute(arguments.split(" ")), arguments);
         }
+    }
+
+    /** A run of a minute is too short for a verdict on resource usage, which needs a memory limit. */
+    @ParameterizedTest
+    @ValueSource(strings = {"--search", "--search --group"})
+    @Tag("full")
+    void soaksThreeNodes(String options) {
+        String printed = print("soak --minutes 1 --memory 0 --heap 256m --ratio 0.02 --rate 20 " + options);
+        assertTrue(printed.contains("indexes: [[documents, 400, versions, "), printed);
     }
 
     @Test
