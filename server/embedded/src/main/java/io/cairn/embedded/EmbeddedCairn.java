@@ -273,8 +273,8 @@ public final class EmbeddedCairn implements Closeable {
          * interrupted.
          *
          * @throws IllegalArgumentException if a directive is unknown or has an invalid value
-         * @throws IOException if the directory is locked, corrupt or not writable, if the port is in use, or if a
-         *     library cannot be loaded
+         * @throws IOException if the directory is locked, corrupt or not writable, if the port is in use, if a
+         *     library cannot be loaded, or if {@link #cluster} cannot take the slots
          */
         public EmbeddedCairn start() throws IOException {
             boolean isTemporary = directory == null;
