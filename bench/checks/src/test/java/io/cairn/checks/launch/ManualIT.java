@@ -356,6 +356,8 @@ class ManualIT {
         examples.substitute("https://", "http://");
         examples.substitute("=KEY", "=" + S3Server.ACCESS_KEY);
         examples.substitute("=SECRET", "=" + S3Server.SECRET_KEY);
+        Files.writeString(directory.resolve("restored.conf"), "appendfsync always\n");
+        examples.substitute("/etc/cairn/cairn.conf", "restored.conf");
         examples.substitute("-R cairn:", "-R " + Files.getAttribute(directory, "unix:uid"));
         examples.before("restore https:", () -> {
             examples.run("redis-cli set cart:8 rope");
