@@ -187,6 +187,7 @@ class AvailabilitySimulationTest {
         return true;
     }
 
+    /** A server reports a replica that refuses replicas as {@code replica_unfollowable}. That probe is not simulated. */
     private boolean isHealthy() {
         long primaries = world.nodes.stream()
                 .filter(node -> node.isServing()
@@ -194,7 +195,7 @@ class AvailabilitySimulationTest {
                         && node.topology().votes())
                 .filter(node -> node.topology().state() == State.OK && node.replication.isHealthy())
                 .count();
-        return 3 * primaries == world.nodes.size();
+        return 3 * primaries == world.nodes.size() && world.nodes.stream().noneMatch(node -> node.refusesReplicas);
     }
 
     @ParameterizedTest
