@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RawClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -141,8 +142,8 @@ class CorruptStartupIT {
     }
 
     private static String psync(ServerChild server, String id, long offset) throws IOException {
-        try (RespClient replica = server.connect()) {
-            return String.valueOf(replica.succeed("PSYNC", id, Long.toString(offset)));
+        try (RawClient replica = new RawClient(server.port())) {
+            return replica.psync(id, offset);
         }
     }
 

@@ -245,11 +245,7 @@ class WaitIT {
 
     /** Has a connection ask for everything; returns the offset at which that ends. */
     private static long follow(RawClient replica) throws IOException {
-        String full = replica.call("PSYNC", "?", "-1");
-        while (full.isBlank()) {
-            full = replica.reply(); // a line feed each second while the snapshot is made
-        }
-        return Long.parseLong(full.strip().split(" ")[2]);
+        return Long.parseLong(replica.psync("?", -1).strip().split(" ")[2]);
     }
 
     /** Acknowledges until the replica counts for a client that has nothing to wait for behind that offset. */

@@ -69,6 +69,15 @@ public final class RawClient implements AutoCloseable {
         return reply();
     }
 
+    /** Returns the reply to PSYNC, without the line feeds that a primary sends while it prepares a snapshot. */
+    public String psync(String id, long offset) throws IOException {
+        String reply = call("PSYNC", id, Long.toString(offset));
+        while (reply.isBlank()) {
+            reply = reply();
+        }
+        return reply;
+    }
+
     /** Asks until a section of INFO has a line. */
     public void await(String section, String line) throws IOException {
         Await.awaitText("\r\n" + line + "\r\n", () -> call("INFO", section));
