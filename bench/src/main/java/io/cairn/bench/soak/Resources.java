@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -30,6 +31,8 @@ import java.util.stream.Stream;
  * <p><i>Confined to the main thread.</i>
  */
 final class Resources {
+    private static final Pattern DATA_FILE = Pattern.compile(".*(\\.sst|/search/\\w+/_[\\w.]+)");
+
     /** A resource, with the growth that it is allowed: a percentage or an amount, whichever is more. */
     enum Kind {
         MEMORY("RSS MiB", 5, 0),
@@ -119,17 +122,17 @@ final class Resources {
     }
 
     /**
-     * Counts the descriptors, except for one per existing SST file. RocksDB keeps a bounded number of
-     * those open, depending on the node's role, and their hundreds would hide a leak.
+     * Counts the descriptors, except for one per existing SST file or file of an index segment. Their number depends on
+     * the node's role and on the latest merges, and would hide a leak or look like one.
      */
     static long descriptors(Path process) throws IOException {
-        Set<String> sstFiles = new HashSet<>();
+        Set<String> dataFiles = new HashSet<>();
         long count = 0;
         try (DirectoryStream<Path> links = Files.newDirectoryStream(process.resolve("fd"))) {
             for (Path link : links) {
                 try {
                     String target = Files.readSymbolicLink(link).toString(); // may end with " (deleted)"
-                    count += target.endsWith(".sst") && sstFiles.add(target) ? 0 : 1;
+                    count += DATA_FILE.matcher(target).matches() && dataFiles.add(target) ? 0 : 1;
                 } catch (NoSuchFileException e) {
                     // The server has just closed it.
                 }

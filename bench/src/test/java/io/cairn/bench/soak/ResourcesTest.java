@@ -10,6 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ResourcesTest {
     @Test
@@ -41,12 +43,14 @@ class ResourcesTest {
         assertEquals("  files 2  disk MiB 1", new Resources().sampleDirectory("a", directory));
     }
 
-    @Test
-    void countsTheDescriptorOfAnSstFileOnlyIfItIsADuplicateOrTheFileIsDeleted(@TempDir Path process)
+    @ParameterizedTest
+    @ValueSource(strings = {"/data/%d.sst", "/data/search/e2050e/_%d_Lucene912_0.doc"})
+    void countsTheDescriptorOfADataFileOnlyIfItIsADuplicateOrTheFileIsDeleted(String file, @TempDir Path process)
             throws IOException {
         Path links = Files.createDirectory(process.resolve("fd"));
+        String second = file.replace("%d", "2");
         List<String> targets =
-                List.of("socket:[7]", "/data/1.sst", "/data/2.sst", "/data/2.sst", "/data/3.sst (deleted)");
+                List.of("socket:[7]", file.replace("%d", "1"), second, second, file.replace("%d", "3") + " (deleted)");
         for (int i = 0; i < targets.size(); i++) {
             Files.createSymbolicLink(links.resolve(Integer.toString(i)), Path.of(targets.get(i)));
         }
