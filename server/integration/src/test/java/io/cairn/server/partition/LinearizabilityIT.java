@@ -41,6 +41,7 @@ final class LinearizabilityIT {
     private static final int FAILOVERS = Integer.getInteger("cairn.failovers", 3);
     private static final int CLIENTS = 5;
     private static final int REPLY_MILLIS = 500;
+    private static final int TIMEOUT_MILLIS = 1_000;
     private static final String WRITTEN = "written";
 
     private enum Fault {
@@ -148,7 +149,7 @@ final class LinearizabilityIT {
     private void createStandaloneGroup() throws IOException {
         addMembers();
         for (Node node : members) {
-            node.with(Presets.group(1_000)).withGroupPorts();
+            node.with(Presets.group(TIMEOUT_MILLIS)).withGroupPorts();
         }
         links = testbed.closeLater(new Links(members));
         StandaloneGroup.create(members.start());
@@ -158,7 +159,7 @@ final class LinearizabilityIT {
         addMembers();
         voters = testbed.add(setup == Setup.THREE_SHARDS ? 2 : 0, CAIRN);
         for (Node node : testbed.nodes()) {
-            node.with(Presets.cluster(1_000, "--cluster-allow-replica-migration", "no"));
+            node.with(Presets.cluster(TIMEOUT_MILLIS, "--cluster-allow-replica-migration", "no"));
             // Otherwise the node timeout hides most stale reads, which would leave little to check.
             node.with("--cluster-allow-reads-when-down", "yes");
         }
@@ -266,7 +267,10 @@ final class LinearizabilityIT {
                 RegisterConnection writer =
                         new RegisterConnection(old.port(), Await.PATIENCE_MILLIS, history, random)) {
             switch (fault) {
-                case PARTITION -> links.isolate(old);
+                case PARTITION -> {
+                    setGroupTimeout(old, Presets.NEVER_MILLIS);
+                    links.isolate(old);
+                }
                 case PAUSE -> old.suspend();
                 case KILL -> old.kill();
             }
@@ -280,6 +284,9 @@ final class LinearizabilityIT {
                     : List.of(
                             reader.send(Request.read(key)), writer.send(Request.compareAndSet(key, WRITTEN, "later")));
             TimeUnit.MILLISECONDS.sleep(random.nextInt(200, 400));
+            if (fault == Fault.PARTITION) {
+                setGroupTimeout(old, TIMEOUT_MILLIS);
+            }
             links.heal();
             members.revive();
             for (RegisterConnection.Pending request : stale) {
@@ -291,6 +298,13 @@ final class LinearizabilityIT {
             }
         }
         return awaitHealthy();
+    }
+
+    /** A primary of a group closes its connections once it notices a partition, which would hide most stale reads. */
+    private void setGroupTimeout(Node node, long millis) throws IOException {
+        if (setup == Setup.STANDALONE_GROUP) {
+            node.awaitReply("OK", "CONFIG", "SET", "cluster-node-timeout", Long.toString(millis));
+        }
     }
 
     private void stepClock(Node node) throws IOException {
