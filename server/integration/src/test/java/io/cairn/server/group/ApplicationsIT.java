@@ -135,9 +135,14 @@ class ApplicationsIT {
         return queue;
     }
 
+    /**
+     * The options are the only departure from the defaults. Without them, a worker can stop polling for good after it
+     * has reconnected to any server: https://github.com/celery/celery/issues/8030.
+     */
     private void celery(double secondsBetweenJobs) throws IOException {
+        String worker = PYTHON + " -m celery -A jobs worker --without-mingle --without-gossip --without-heartbeat";
         queue("celery", "jobs.py")
-                .launch(PYTHON, "-m", "celery", "-A", "jobs", "worker")
+                .launch(worker.split(" "))
                 .launch(PYTHON, "jobs.py", Double.toString(secondsBetweenJobs));
     }
 
