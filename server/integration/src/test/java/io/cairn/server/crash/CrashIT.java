@@ -123,6 +123,7 @@ class CrashIT {
                 child.kill();
             }
         } finally {
+            child.close(); // After a timeout it is still running, and the writers end only when it does.
             for (Thread thread : threads) {
                 thread.join();
             }

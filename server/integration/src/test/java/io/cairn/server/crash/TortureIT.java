@@ -248,6 +248,7 @@ class TortureIT {
                 }
             }
         } finally {
+            server.close(); // After a timeout it is still running, and the writers end only when it does.
             for (Thread thread : threads) {
                 thread.join();
             }
