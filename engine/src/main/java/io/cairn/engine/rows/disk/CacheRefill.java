@@ -61,7 +61,8 @@ final class CacheRefill {
     private final KeyFilter filter;
     private final Lock writing;
     private final Function<Predicate<Family>, CacheWarmer> warmers;
-    private final CollectionQueue collections = new CollectionQueue();
+    private final CollectionQueue collections =
+            new CollectionQueue(Runtime.getRuntime().maxMemory());
     private final MissThrottle misses;
     private final Path hint;
     private volatile @Nullable Thread thread;

@@ -19,7 +19,12 @@ final class CollectionQueue {
     static final long END = -1;
 
     private static final int COLLECTIONS_MAX = 1 << 16;
+    private static final int HEAP_SHARE = 32;
 
+    /** The heap that a collection takes in the sets. */
+    private static final int COLLECTION_BYTES = 128;
+
+    private final long maxCollections;
     private final Lock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private volatile boolean acceptsRequests;
@@ -30,6 +35,11 @@ final class CollectionQueue {
     private final Set<Long> requested = new LinkedHashSet<>();
     private final Set<Long> found = new TreeSet<>();
     private boolean hasAllKeys;
+
+    /** Creates a queue that fits into a small part of the heap. Further collections are left to be read on demand. */
+    CollectionQueue(long heapBytes) {
+        maxCollections = Math.min(COLLECTIONS_MAX, heapBytes / HEAP_SHARE / COLLECTION_BYTES);
+    }
 
     /** Lets {@link #request} take effect from now on. */
     void acceptRequests() {
@@ -66,7 +76,7 @@ final class CollectionQueue {
     }
 
     private boolean isNew(long version) {
-        return known.size() < COLLECTIONS_MAX && known.add(version);
+        return known.size() < maxCollections && known.add(version);
     }
 
     /** Records that the scan of the keys has ended, for whatever reason. */

@@ -9,7 +9,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class CollectionQueueTest {
-    private final CollectionQueue queue = new CollectionQueue();
+    private final CollectionQueue queue = new CollectionQueue(32 << 20);
 
     private List<Long> rest() {
         queue.keysEnded();
@@ -30,6 +30,15 @@ class CollectionQueueTest {
         queue.add(8);
         assertEquals(List.of(8L, 3L, 5L), rest());
         assertFalse(queue.isServingRequest());
+    }
+
+    /** With all of them, a restart exhausted the heap of the smallest container. */
+    @Test
+    void keepsOnlyAsManyCollectionsAsASmallHeapHasRoomFor() {
+        queue.acceptRequests();
+        LongStream.range(0, 50_000).forEach(queue::add);
+        LongStream.range(50_000, 100_000).forEach(queue::request);
+        assertEquals(8192, rest().size());
     }
 
     @Test
