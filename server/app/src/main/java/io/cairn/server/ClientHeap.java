@@ -3,6 +3,7 @@ package io.cairn.server;
 import io.cairn.engine.Engine;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.KeyUsage;
+import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.heap.HeapBudget;
@@ -13,8 +14,6 @@ import io.cairn.server.heap.HeapBudget;
  * <p><i>Immutable.</i>
  */
 final class ClientHeap {
-    private static final long SERVER_HEAP_BYTES = 16 << 20;
-
     private ClientHeap() {}
 
     /**
@@ -23,7 +22,7 @@ final class ClientHeap {
      */
     static HeapBudget budget(Configuration configuration, Engine engine) {
         long heap = Runtime.getRuntime().maxMemory();
-        long defaultBytes = Math.max(SERVER_HEAP_BYTES, heap - SERVER_HEAP_BYTES) / 2;
+        long defaultBytes = MemoryBudget.spareHeapBytes() / 2;
         HeapBudget all = new HeapBudget(defaultBytes, new HeapBudget.Rows() {
             @Override
             public long unflushedLargeRowBytes() {

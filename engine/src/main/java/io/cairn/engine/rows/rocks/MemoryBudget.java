@@ -35,6 +35,7 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
     private static final long MIN_POOL_BYTES = 16 * MIB;
     private static final long MAX_WRITE_BUFFER_BYTES = 160 * MIB;
     private static final int HEAP_PERCENT = 30;
+    private static final long SERVER_HEAP_BYTES = 16 * MIB;
 
     /** What a container keeps at least for the page cache, and for bursts before the row cache has yielded. */
     private static final long MIN_SPARE_BYTES = 96 * MIB;
@@ -138,6 +139,11 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
     /** The size of the block cache for a store whose filters and indexes need all they can get. */
     long maxBlockCacheBytes() {
         return poolBytes / 3 * 2;
+    }
+
+    /** The part of this JVM's heap that the server does not need for itself. Clients and search indexes get shares of it. */
+    public static long spareHeapBytes() {
+        return Math.max(SERVER_HEAP_BYTES, Runtime.getRuntime().maxMemory() - SERVER_HEAP_BYTES);
     }
 
     /** The largest in-memory dataset that leaves this JVM enough heap for requests, replies and garbage. */

@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.event.IndexHooks;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.rows.MemoryPool;
+import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.server.search.lucene.Resources;
 import io.cairn.wal.CommitLog;
@@ -65,7 +66,7 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
         context = engine.context();
         pool = engine.options().rocks().pool();
         Resources resources = new Resources(
-                Runtime.getRuntime().maxMemory(), engine.janitor()::spareBytes, engine.clock(), new Semaphore(1));
+                MemoryBudget.spareHeapBytes(), engine.janitor()::spareBytes, engine.clock(), new Semaphore(1));
         backlog = new Backlog(resources.heapBytes(), () -> all.size(), this::wake);
         readers = new Readers(context);
         indexer = new Indexer(engine, executor, directory, resources, backlog, readers);

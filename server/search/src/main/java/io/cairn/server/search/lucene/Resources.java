@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
  *
  * <p><i>Thread-safe.</i>
  *
- * @param heapBytes the maximum heap, of which the buffers and the building of a graph get fixed parts
+ * @param heapBytes the heap that the server does not need for itself, of which the buffers and the building of a graph get fixed parts
  * @param spareBytes the bytes that can be written before the disk is nearly full
  * @param graphs has one permit, because a graph is built in the heap
  */
