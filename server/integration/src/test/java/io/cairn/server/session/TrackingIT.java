@@ -250,7 +250,11 @@ final class TrackingIT {
         }
     }
 
-    /** Each line is sent at once; {@code a} is a client with a cache, {@code b} another one. */
+    /**
+     * Each line is sent at once; {@code a} is a client with a cache, {@code b} another one. Both servers send broadcast
+     * invalidations at the end of an event loop iteration, which may end after any command, so only the last command of
+     * a line causes them.
+     */
     private static final String PIPELINES = """
             a client tracking on
             a get k;set k 1;get k;set k 2;get k;ping
@@ -276,9 +280,9 @@ final class TrackingIT {
             b set k 1;set l 1
             a get k;flushall async;ping
             a client tracking off;client tracking on bcast prefix x prefix a
-            a set x2 1;set x1 1;mset a1 1 b1 1 x3 1 a0 1;ping
-            a multi;set x1 1;set b 1;set x0 1;exec;ping
-            b set x2 1;set x1 1;mset a1 1 b1 1 x3 1 a0 1;ping
+            a set b 1;get x2;mset x2 1 x1 1 a1 1 b1 1 x3 1 a0 1
+            a multi;set x1 1;set b 1;set x0 1;exec
+            b multi;set x2 1;set x1 1;mset a1 1 b1 1 x3 1 a0 1;exec
             b del x2 x1 x0 nothing
             a flushall async;ping
             a client tracking off;client tracking on bcast noloop
@@ -311,7 +315,8 @@ final class TrackingIT {
             for (String line : PIPELINES.lines().toList()) {
                 RawClient client = line.startsWith("a") ? cached : other;
                 StringBuilder requests = new StringBuilder();
-                for (String request : line.substring(2).split(";")) {
+                String[] commands = line.substring(2).split(";", -1);
+                for (String request : commands) {
                     String redirected = toAnother && request.startsWith("client tracking on")
                             ? request + " redirect " + id
                             : request;
@@ -322,14 +327,23 @@ final class TrackingIT {
                     requests.append(RawClient.request(words));
                 }
                 client.send(requests.toString());
-                String first =
-                        client.reply().replace("\r\n", " "); // all of it is sent by then, messages of this turn, too
-                told.add(line + " -> " + first + "| " + untilEnd(client));
+                told.add(line + " -> " + untilReply(client, commands.length) + untilEnd(client));
                 told.add("  cached: " + untilEnd(cached));
                 told.add("  listener: " + untilEnd(listener));
             }
         }
         return told;
+    }
+
+    /** The given number of replies, and the push messages among them. */
+    private static String untilReply(RawClient client, int replies) throws IOException {
+        StringBuilder heard = new StringBuilder();
+        for (int left = replies; left > 0; ) {
+            String next = client.reply();
+            left -= next.startsWith(">") ? 0 : 1;
+            heard.append(next.replace("\r\n", " ")).append("| ");
+        }
+        return heard.toString();
     }
 
     /** What a client is sent before the answer to a PING, which is sent behind that. */
@@ -340,6 +354,33 @@ final class TrackingIT {
             heard.append(next.replace("\r\n", " ")).append("| ");
         }
         return heard.toString();
+    }
+
+    /** The pipeline is too long for one event loop iteration. */
+    @Test
+    void broadcastsEachOwnWriteOfAPipelineOnceAfterItsReply() throws IOException {
+        int writes = 3000;
+        try (RunningServer ours = RunningServer.start();
+                RawClient client = ours.connect()) {
+            client.call("HELLO", "3");
+            client.call("CLIENT", "TRACKING", "ON", "BCAST");
+            client.send(IntStream.range(0, writes)
+                    .mapToObj(i -> RawClient.request("SET", "k" + i, "v"))
+                    .collect(Collectors.joining()));
+            Set<String> stale = new HashSet<>(); // acknowledged, and not yet invalidated
+            for (int answered = 0; answered < writes || !stale.isEmpty(); ) {
+                String next = client.reply();
+                if (next.startsWith(">")) {
+                    next.lines()
+                            .filter(line -> line.startsWith("k"))
+                            .forEach(key -> assertTrue(stale.remove(key), key));
+                } else {
+                    assertEquals("+OK\r\n", next);
+                    stale.add("k" + answered++);
+                }
+            }
+            assertEquals("", untilEnd(client));
+        }
     }
 
     /** Caches are shared by the connections of a pool: one that has written must not find an old value that another has read. */
