@@ -107,11 +107,19 @@ final class UnconfirmedWritesIT {
 
     @Test
     void answersEverythingElseWhileThousandsOfKeysAreUnconfirmed() throws IOException {
-        int keys = 5000;
+        // Each write may get a batch of its own, and a client stops when a few hundred batches hold its replies.
+        int writes = 50;
+        int keysPerWrite = 100;
+        int keys = writes * keysPerWrite;
+        assertEquals(OK, call(pair.admin, "FLUSHALL"));
         pair.stall();
         RawClient writer = pair.held("SET first v");
-        for (int i = 0; i < keys; i++) {
-            send(writer, "SET written:" + i + " v");
+        for (int i = 0; i < writes; i++) {
+            StringBuilder write = new StringBuilder("MSET");
+            for (int k = 0; k < keysPerWrite; k++) {
+                write.append(" written:").append(i * keysPerWrite + k).append(" v");
+            }
+            send(writer, write.toString());
         }
         Await.awaitText("keys=" + (keys + 1) + ",", () -> call(pair.admin, "INFO keyspace"));
         RawClient other = pair.connect();
@@ -128,7 +136,7 @@ final class UnconfirmedWritesIT {
         assertTrue(subscriber.reply().contains("sentinel"));
         assertFalse(writer.isAnswered());
         pair.resume();
-        assertEquals(OK.repeat(keys + 1), writer.exchange(""));
+        assertEquals(OK.repeat(writes + 1), writer.exchange(""));
     }
 
     @Test
