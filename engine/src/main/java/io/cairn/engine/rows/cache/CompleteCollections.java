@@ -19,8 +19,11 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class CompleteCollections {
     private static final int VERSION_BYTES = 8;
-    private static final int VERSIONS_MAX = 1 << 16;
     private static final int[] NONE = {};
+
+    /** A version takes 64 bytes, and all of them may take 1/32 of the heap. */
+    private static final long VERSIONS_MAX =
+            Math.min(1 << 16, Runtime.getRuntime().maxMemory() / 32 / 64);
 
     /** The maximum number of exceptions per version. */
     static final int MAX_UNCACHED_PER_VERSION = 1 << 10;

@@ -2,6 +2,7 @@ package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.JoinedCursor;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 final class CacheWarmer {
     /** The number of rows added to the cache at a time, while commits are blocked. */
     private static final int BATCH_ROWS = 256;
+
+    /** Long rows end a batch earlier, because several threads hold one each. */
+    private static final int BATCH_BYTES = LargeRows.THRESHOLD_BYTES;
 
     /** The number of rows after which a batch ends, however few of them are wanted. */
     private static final int SCANNED_MAX = 16 * BATCH_ROWS;
@@ -154,7 +158,9 @@ final class CacheWarmer {
             IntPredicate wanted,
             List<RowCache.Row> into) {
         int scanned = 0;
-        for (into.clear(); rows.valid() && into.size() < BATCH_ROWS && scanned < SCANNED_MAX; rows.next()) {
+        long bytes = 0;
+        into.clear();
+        for (; rows.valid() && into.size() < BATCH_ROWS && bytes < BATCH_BYTES && scanned < SCANNED_MAX; rows.next()) {
             scanned++;
             byte[] full = rows.key();
             int namespace = family == Family.META ? MetaKey.namespace(full) : 0;
@@ -173,6 +179,7 @@ final class CacheWarmer {
                 row = value != null && SplitRow.matches(row, value) ? SplitRow.join(row, value) : row;
             }
             into.add(new RowCache.Row(hash, namespace, key, row));
+            bytes += key.length + (row.length < TOO_LONG.length ? row.length : 0);
         }
         return scanned;
     }
