@@ -393,6 +393,26 @@ final class SmallHeapIT {
         }
     }
 
+    /** The indexer has no client that could be refused, and would read the key again after a restart. */
+    @Test
+    void countsATextThatIsTooLargeToAnalyzeAsAnIndexingFailure() throws IOException {
+        try (RawClient client = new RawClient(port)) {
+            client.call("FT.CREATE", "texts", "SCHEMA", "text", "TEXT");
+            assertEquals(":1\r\n", client.call("HSET", "large", "text", distinctWords(400_000)));
+            assertEquals(":1\r\n", client.call("HSET", "small", "text", distinctWords(50_000)));
+            Await.awaitText("search_pending_keys:0\r\n", () -> client.call("INFO", "search"));
+            assertEquals("*2\r\n:1\r\n$5\r\nsmall\r\n", client.call("FT.SEARCH", "texts", "*", "NOCONTENT"));
+            String info = client.call("FT.INFO", "texts");
+            assertTrue(info.contains("The indexed values exceed"), info);
+        }
+    }
+
+    private static String distinctWords(int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> Integer.toString(i, Character.MAX_RADIX))
+                .collect(Collectors.joining(" "));
+    }
+
     private static void awaitInfo(RespClient client, String text) throws IOException {
         Await.awaitText(text, () -> client.call("INFO", "everything").toString());
     }

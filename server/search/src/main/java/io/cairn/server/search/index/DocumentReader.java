@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.lock.LockMode;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Caller;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DocumentReader {
     private static final int BATCH_KEYS = 64;
-    private static final int BATCH_BYTES = 1 << 20;
+    private static final int BATCH_BYTES = LargeRows.THRESHOLD_BYTES;
 
     /** Gives JSON paths the limits of a client, so that a search that reads the same key gets the same document. */
     private static final Caller CLIENT = new Caller() {

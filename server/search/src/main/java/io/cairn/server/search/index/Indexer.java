@@ -156,7 +156,7 @@ final class Indexer {
                             Wal.require(pending.keyspace().wal()),
                             start.from(),
                             pending.keyspace().state().offset(),
-                            resources.heapBytes() / 8);
+                            Runtime.getRuntime().maxMemory() / 8);
             index.open = new OpenIndex(
                     index.schema(),
                     pending,

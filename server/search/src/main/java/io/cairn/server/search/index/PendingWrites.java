@@ -3,6 +3,7 @@ package io.cairn.server.search.index;
 import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Schema;
@@ -71,9 +72,11 @@ public final class PendingWrites {
                     : null;
         }
 
-        /** Remembers a document that was read before the key was written again. */
+        /** Remembers a document that was read before the key was written again, unless it is large. */
         public void document(Document read) {
-            document = read;
+            if (read.heapBytes() <= LargeRows.THRESHOLD_BYTES) {
+                document = read;
+            }
         }
 
         /** Returns the number of the key's outdated document in a reader, or -1. It is looked up once per reader. */

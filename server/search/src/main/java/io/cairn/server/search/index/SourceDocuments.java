@@ -1,5 +1,6 @@
 package io.cairn.server.search.index;
 
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Schema;
 import java.io.Closeable;
@@ -24,7 +25,7 @@ final class SourceDocuments implements Closeable {
     private static final int MIN_CHUNKS = 8;
 
     /** Analysis multiplies the heap of a document, so a large one is left to the indexer. */
-    private static final int MAX_ANALYZED_BYTES = 1 << 20;
+    private static final int MAX_ANALYZED_BYTES = LargeRows.THRESHOLD_BYTES;
 
     private static final class Chunk {
         final List<String> keys;

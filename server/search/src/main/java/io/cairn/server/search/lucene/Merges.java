@@ -63,7 +63,7 @@ final class Merges extends FilterMergePolicy {
                 .orElse(0);
         long fitting = resources.heapBytes() / 5 / (NODE_BYTES + (long) NEIGHBOUR_BYTES * neighbours);
         maxGraphDocuments =
-                neighbours == 0 ? 0 : (int) Math.min(Integer.MAX_VALUE, Math.max(2 * MIN_GRAPH_DOCUMENTS, fitting));
+                neighbours == 0 || fitting < 2 * MIN_GRAPH_DOCUMENTS ? 0 : (int) Math.min(Integer.MAX_VALUE, fitting);
         LogByteSizeMergePolicy bySize = (LogByteSizeMergePolicy) in;
         bySize.setMaxMergeMB(MAX_MERGED_MB);
         bySize.setNoCFSRatio(1);
@@ -73,7 +73,7 @@ final class Merges extends FilterMergePolicy {
         }
     }
 
-    /** Returns the most documents of a segment whose graph fits into the heap, or 0 without an HNSW field. */
+    /** Returns the most documents of a segment whose graph fits into the heap, or 0 if the index gets no graphs. */
     int maxGraphDocuments() {
         return maxGraphDocuments;
     }

@@ -5,6 +5,7 @@ import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.entry.IndexSchema;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Numbers;
@@ -56,7 +57,7 @@ public final class Queries implements SearchEngine, AutoCloseable {
         this.indexes = indexes;
         this.timeoutMillis = timeoutMillis;
         this.defaultDialect = defaultDialect;
-        this.cursors = new Cursors(context.clock(), Runtime.getRuntime().maxMemory() / CURSOR_SHARE);
+        this.cursors = new Cursors(context.clock(), MemoryBudget.spareHeapBytes() / CURSOR_SHARE);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.rows.LargeRows;
+import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.engine.types.element.Element;
 import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.hash.Hashes;
@@ -33,8 +34,11 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class StoredKey {
-    /** The most bytes that the indexed values of one key may have, so that every node has the heap to index it. */
-    public static final int MAX_INDEXED_BYTES = 2 << 20;
+    /** The most bytes that the indexed values of one key may have. Indexing a text can take many times its size. */
+    private static final long MAX_INDEXED_BYTES = Math.min(2 << 20, MemoryBudget.spareHeapBytes() / 64);
+
+    /** What a JSON value counts beyond its text, because each becomes several objects. */
+    private static final int JSON_VALUE_BYTES = 32;
 
     /** Opening a cursor costs about two lookups, and each further lookup about this many of its rows. */
     private static final int SCANNED_ROWS_PER_LOOKUP = 4;
@@ -219,7 +223,8 @@ public final class StoredKey {
 
     private void addScalar(Field field, JsonValue value, List<Object> values) {
         JsonValue.Kind kind = value.kind();
-        count(kind == JsonValue.Kind.STRING && value.isPaged() ? json().count(value) : value.length() + Long.BYTES);
+        count(JSON_VALUE_BYTES
+                + (kind == JsonValue.Kind.STRING && value.isPaged() ? json().count(value) : value.length()));
         if (kind == JsonValue.Kind.STRING && field.kind() != Kind.NUMERIC) {
             values.add(fromText(field, ByteText.of(string(value))));
         } else if (kind == JsonValue.Kind.BOOLEAN && field.kind() == Kind.TAG) {
