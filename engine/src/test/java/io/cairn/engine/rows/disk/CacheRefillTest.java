@@ -15,10 +15,12 @@ import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.platform.threads.Threads;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,6 +60,19 @@ class CacheRefillTest {
         assertEquals(count, store.stats().get("row_cache_rows"));
     }
 
+    /** These rows end each batch by their size, long before their number would. */
+    @Test
+    void loadsEveryLongValue() {
+        int count = 400;
+        IntFunction<byte[]> longValue = i -> Arrays.copyOf(value(i), 20_000);
+        load(count, longValue);
+        store.refillCaches(row -> VERSION);
+        awaitRefill();
+        for (int i = 0; i < count; i++) {
+            assertArrayEquals(longValue.apply(i), meta(i, ReadOptions.MEMORY));
+        }
+    }
+
     @Test
     void servesMissesAndLoadsACollectionInUseBeforeTheKeys() throws Exception {
         int count = 100;
@@ -89,13 +104,17 @@ class CacheRefillTest {
     }
 
     private void load(int count) {
+        load(count, CacheRefillTest::value);
+    }
+
+    private void load(int count, IntFunction<byte[]> values) {
         int files = 4;
         try (RocksRowStore writing = RocksRowStore.open(directory, OPTIONS)) {
             for (int file = 0; file < files; file++) {
                 RowBatch batch = writing.newBatch();
                 for (int i = file; i < count; i += files) {
-                    batch.putMeta(RowHash.of(1, key(i)), 1, key(i), value(i));
-                    batch.put(Family.ROWS, element(i), value(i));
+                    batch.putMeta(RowHash.of(1, key(i)), 1, key(i), values.apply(i));
+                    batch.put(Family.ROWS, element(i), values.apply(i));
                 }
                 writing.write(batch);
                 writing.flush();
