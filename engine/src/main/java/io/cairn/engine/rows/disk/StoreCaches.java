@@ -11,6 +11,7 @@ import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RandomKeys;
 import io.cairn.engine.rows.cache.RangeCache;
 import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import java.nio.file.Path;
@@ -69,14 +70,14 @@ final class StoreCaches {
         this.database = database;
         this.writing = writing;
         long cacheBytes = options.rowCacheBytes() < MIN_CACHE_BYTES ? 0 : options.rowCacheBytes();
-        long heapShareBytes = Math.min(cacheBytes, Runtime.getRuntime().maxMemory());
         this.rows = cacheBytes > 0 ? CachedRows.open(cacheBytes, options.pool()) : null;
         this.metas = rows == null ? null : rows.of(RowCache.Kind.METAS);
         this.elements = rows == null ? null : rows.of(RowCache.Kind.ELEMENTS);
         this.nodes = rows == null ? null : rows.of(RowCache.Kind.NODES);
-        this.ranges = cacheBytes > 0 ? new RangeCache(heapShareBytes / RANGES_SHARE) : null;
-        this.keys = new KeyFilter(
-                heapShareBytes / KEYS_SHARE, !buffer.hasRows(Family.META) && !database.hasRows(Family.META));
+        long rangeBytes = Math.min(cacheBytes, MemoryBudget.spareHeapBytes()) / RANGES_SHARE;
+        this.ranges = cacheBytes > 0 ? new RangeCache(rangeBytes) : null;
+        long filterBytes = Math.min(cacheBytes, Runtime.getRuntime().maxMemory()) / KEYS_SHARE;
+        this.keys = new KeyFilter(filterBytes, !buffer.hasRows(Family.META) && !database.hasRows(Family.META));
         Function<Predicate<Family>, CacheWarmer> warmers = isDispensable -> new CacheWarmer(
                 (family, from, to) -> stored.cursor(family, from, to, ReadOptions.DISK_ONCE),
                 buffer,
