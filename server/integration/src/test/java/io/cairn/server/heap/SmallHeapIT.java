@@ -398,6 +398,7 @@ final class SmallHeapIT {
     void countsATextThatIsTooLargeToAnalyzeAsAnIndexingFailure() throws IOException {
         try (RawClient client = new RawClient(port)) {
             client.call("FT.CREATE", "texts", "SCHEMA", "text", "TEXT");
+            Await.awaitText("state=ready", () -> client.call("INFO", "search"));
             assertEquals(":1\r\n", client.call("HSET", "large", "text", distinctWords(400_000)));
             assertEquals(":1\r\n", client.call("HSET", "small", "text", distinctWords(50_000)));
             Await.awaitText("search_pending_keys:0\r\n", () -> client.call("INFO", "search"));
