@@ -21,7 +21,7 @@ final class CompleteCollections {
     private static final int VERSION_BYTES = 8;
     private static final int[] NONE = {};
 
-    /** A version takes 64 bytes, and all of them may take 1/32 of the heap. */
+    /** Limits the tracked versions, at 64 bytes each, to 1/32 of the heap. */
     private static final long VERSIONS_MAX =
             Math.min(1 << 16, Runtime.getRuntime().maxMemory() / 32 / 64);
 

@@ -21,7 +21,7 @@ final class CollectionQueue {
     private static final int COLLECTIONS_MAX = 1 << 16;
     private static final int HEAP_SHARE = 32;
 
-    /** The heap that a collection takes in the sets. */
+    /** The heap usage per queued collection: its entries in {@link #known} and in one of the other two sets. */
     private static final int COLLECTION_BYTES = 128;
 
     private final long maxCollections;

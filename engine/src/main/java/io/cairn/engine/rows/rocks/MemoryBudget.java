@@ -141,7 +141,7 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
         return poolBytes / 3 * 2;
     }
 
-    /** The part of this JVM's heap that the server does not need for itself. Its large users get shares of it. */
+    /** The maximum heap less the server's fixed overhead. Clients, search and the range cache get fractions of it. */
     public static long spareHeapBytes() {
         return Math.max(SERVER_HEAP_BYTES, Runtime.getRuntime().maxMemory() - SERVER_HEAP_BYTES);
     }

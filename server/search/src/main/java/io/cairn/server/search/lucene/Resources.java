@@ -9,7 +9,8 @@ import java.util.function.LongSupplier;
  *
  * <p><i>Thread-safe.</i>
  *
- * @param heapBytes the heap that the server does not need for itself, of which the buffers and the building of a graph get fixed parts
+ * @param heapBytes the maximum heap less the server's fixed overhead; the buffers and the building of a graph get
+ *     fixed fractions of it
  * @param spareBytes the bytes that can be written before the disk is nearly full
  * @param graphs has one permit, because a graph is built in the heap
  */
