@@ -326,15 +326,21 @@ final class SimpleRunIT {
         assertEquals(":1 :1 -OOM :1", brief(client, "DEL k1;DEL k2;SET k3 w;DEL k4"));
     }
 
-    /** A write to a tracked key has a batch of its own, which the next command commits after its own admission. */
+    /**
+     * A write to a tracked key has a batch of its own, which the next command commits after its own admission. The
+     * server is a new one, because the shared one may still be freeing the keys of other tests.
+     */
     @Test
     void anAdmissionDoesNotOutliveItsBatch() throws IOException {
-        for (int i = 0; i < 20; i++) { // The first rounds may be too slow for runs.
-            pipeline(admin, "CONFIG SET maxmemory 0;DEL large a b");
-            pipeline(client, "HELLO 3;CLIENT TRACKING ON NOLOOP;GET large");
-            pipeline(admin, "CONFIG SET maxmemory " + (number("memory", "used_memory_dataset:([0-9]+)") + 1000));
-            List<String> replies = pipeline(client, "SET large " + "v".repeat(1800) + ";SET a v;SET b v");
-            assertTrue(replies.get(0).equals(OK) && replies.get(2).startsWith("-OOM"), replies::toString);
+        try (RunningServer empty = RunningServer.start("--engine", "memory", "--wal", "no");
+                RawClient tracking = empty.connect()) {
+            long emptyBytes = Long.parseLong(Await.field(tracking.call("INFO", "memory"), "used_memory_dataset"));
+            pipeline(tracking, "HELLO 3;CLIENT TRACKING ON NOLOOP;CONFIG SET maxmemory " + (emptyBytes + 1000));
+            for (int i = 0; i < 20; i++) { // The first rounds may be too slow for runs.
+                pipeline(tracking, "DEL large a b;GET large");
+                List<String> replies = pipeline(tracking, "SET large " + "v".repeat(1800) + ";SET a v;SET b v");
+                assertTrue(replies.get(0).equals(OK) && replies.get(2).startsWith("-OOM"), replies::toString);
+            }
         }
     }
 
