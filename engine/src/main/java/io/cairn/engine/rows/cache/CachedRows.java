@@ -73,9 +73,13 @@ public final class CachedRows implements AutoCloseable {
         return hot;
     }
 
-    /** Keeps all rows in the cache, and others out of it, until the result is closed. */
-    public HeldRows hold() {
-        return new HeldRows(ring);
+    /**
+     * Keeps all rows in the cache, and others out of it, until the result is closed.
+     *
+     * @param maxIndexBytes the heap for an index of the element rows, without which each collection needs a scan
+     */
+    public HeldRows hold(long maxIndexBytes) {
+        return new HeldRows(ring, maxIndexBytes);
     }
 
     /** Adds the statistics of all kinds, each of which can take the whole capacity. */

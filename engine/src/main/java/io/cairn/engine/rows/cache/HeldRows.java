@@ -3,6 +3,7 @@ package io.cairn.engine.rows.cache;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
+import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -25,22 +26,27 @@ public final class HeldRows implements AutoCloseable {
     /** The bits of an entry of {@link #elements} that hold the distance of its record from the oldest one. */
     private static final int DISTANCE_BITS = 42;
 
+    private static final long DISTANCE_MASK = (1L << DISTANCE_BITS) - 1;
+
     /** Sorting takes about 32 bytes per row, and may use an eighth of the heap. */
     private static final long SORTED_ROWS_MAX = Runtime.getRuntime().maxMemory() / 8 / 32;
 
     private final RowRing ring;
     private final RowLog log;
     private final long oldest;
+    private final long maxIndexedRows;
     private long @Nullable [] visited;
+    private boolean areElementsCounted;
 
-    /** The positions of all element rows, each after the low bits of its version, sorted. */
-    private long @Nullable [] elements;
+    /** The positions of all element rows, each after the low bits of its version, sorted. Null if they do not fit. */
+    private @Nullable LongBuffer elements;
 
-    HeldRows(RowRing ring) {
+    HeldRows(RowRing ring, long maxIndexBytes) {
         ring.hold(true);
         this.ring = ring;
         this.log = ring.log();
         this.oldest = log.oldest();
+        this.maxIndexedRows = Math.min(maxIndexBytes / Long.BYTES, 1 << 30);
     }
 
     /** Whether the cache has the row of a META key, or knows that there is none. */
@@ -90,19 +96,11 @@ public final class HeldRows implements AutoCloseable {
 
     /** Opens a cursor over the cached ROWS rows in a range of one collection. It is empty if they are too many to sort. */
     public RowCursor elements(byte[] from, byte[] to) {
-        if (elements == null) {
-            elements = ring.index
-                    .allPositions()
-                    .filter(position -> isRowOf(ELEMENTS, position) && log.key(position).length >= Long.BYTES)
-                    .map(position -> entry(log.key(position), position - oldest))
-                    .toArray();
-            Arrays.sort(elements);
-        }
-        int first = ceiling(elements, entry(from, 0));
-        int end = ceiling(elements, entry(from, (1L << DISTANCE_BITS) - 1));
-        LongStream entries = end - first > SORTED_ROWS_MAX ? LongStream.empty() : Arrays.stream(elements, first, end);
-        long[] positions = entries.map(entry -> oldest + (entry & (1L << DISTANCE_BITS) - 1))
+        long[] found = candidates(from)
                 .filter(position -> isWithin(log.key(position), from, to))
+                .limit(SORTED_ROWS_MAX + 1)
+                .toArray();
+        long[] positions = (found.length > SORTED_ROWS_MAX ? LongStream.empty() : Arrays.stream(found))
                 .boxed()
                 .sorted(Comparator.comparing(log::key, Arrays::compareUnsigned))
                 .mapToLong(Long::longValue)
@@ -110,12 +108,40 @@ public final class HeldRows implements AutoCloseable {
         return new IndexedCursor(positions.length, i -> log.key(positions[i]), i -> row(positions[i]));
     }
 
+    /** The positions of the rows that may belong to the collection of a key. Without an index, that is all of them. */
+    private LongStream candidates(byte[] key) {
+        if (!areElementsCounted) {
+            areElementsCounted = true;
+            long count = elementPositions().count();
+            elements = count > maxIndexedRows ? null : index((int) count);
+        }
+        if (elements == null) {
+            return elementPositions();
+        }
+        int first = ceiling(elements, entry(key, 0));
+        int end = ceiling(elements, entry(key, DISTANCE_MASK));
+        return Arrays.stream(elements.array(), first, end).map(entry -> oldest + (entry & DISTANCE_MASK));
+    }
+
+    private LongStream elementPositions() {
+        return ring.index
+                .allPositions()
+                .filter(position -> isRowOf(ELEMENTS, position) && log.key(position).length >= Long.BYTES);
+    }
+
+    private LongBuffer index(int count) {
+        LongBuffer entries = LongBuffer.allocate(count);
+        elementPositions().limit(count).forEach(position -> entries.put(entry(log.key(position), position - oldest)));
+        Arrays.sort(entries.array(), 0, entries.position());
+        return entries.flip();
+    }
+
     private static long entry(byte[] key, long distance) {
         return RangeCache.version(key) << DISTANCE_BITS | distance;
     }
 
-    private static int ceiling(long[] sorted, long entry) {
-        int at = Arrays.binarySearch(sorted, entry);
+    private static int ceiling(LongBuffer sorted, long entry) {
+        int at = Arrays.binarySearch(sorted.array(), 0, sorted.limit(), entry);
         return at < 0 ? ~at : at;
     }
 

@@ -13,6 +13,7 @@ import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.HeldRows;
 import io.cairn.engine.rows.cache.RangeCache;
+import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +42,7 @@ final class RepairView implements RowView {
         this.store = store;
         this.database = database;
         this.buffer = buffer;
-        this.held = cached == null ? null : cached.hold();
+        this.held = cached == null ? null : cached.hold(MemoryBudget.spareHeapBytes() / 4);
         this.ranges = ranges;
         holdOthers(true);
     }
