@@ -31,8 +31,13 @@ class ClockStepIT {
                 RespClient toReplica = new RespClient(replica.port())) {
             toPrimary.succeed("SET", "key", "before");
             Await.awaitInSync(toPrimary, toReplica);
+            long attempts = info(toReplica, "master_total_sync_attempts");
             assertEquals(1L, toPrimary.succeed("CLIENT", "KILL", "TYPE", "replica"));
-            Await.awaitInfo(toReplica, "master_link_status:down");
+            // The link reconnects after about 100 ms, so a stalled test can miss the time in which it is down.
+            Await.await(
+                    "the replica has lost its link",
+                    () -> toReplica.text("INFO", "replication").contains("master_link_status:down")
+                            || info(toReplica, "master_total_sync_attempts") > attempts);
 
             clock.stepWall(-DAY_MILLIS);
             toPrimary.succeed("SET", "key", "after");
