@@ -3,6 +3,7 @@ package io.cairn.server.command;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -14,6 +15,24 @@ import org.junit.jupiter.api.Test;
 
 /** Commands and options that came after Redis 7.0, compared with what a real server of a later version replied. */
 final class NewerCommandsIT {
+    /** Keeps TTLs from decreasing, because the transcript contains their exact values. */
+    private record StoppedWallClock(long millis) implements Clock {
+        @Override
+        public long wallMillis() {
+            return millis;
+        }
+
+        @Override
+        public long wallMicros() {
+            return millis * 1000;
+        }
+
+        @Override
+        public long monotonicNanos() {
+            return Clock.SYSTEM.monotonicNanos();
+        }
+    }
+
     private static List<String> transcript(String name) throws IOException {
         try (InputStream file = Objects.requireNonNull(NewerCommandsIT.class.getResourceAsStream(name))) {
             return new String(file.readAllBytes(), StandardCharsets.UTF_8)
@@ -27,7 +46,7 @@ final class NewerCommandsIT {
     void repliesAreThoseOfRedis86() throws Exception {
         List<String> lines = transcript("redis-8.6-transcript.txt");
         assertTrue(lines.size() > 100);
-        try (RunningServer server = RunningServer.start();
+        try (RunningServer server = RunningServer.start(new StoppedWallClock(Clock.SYSTEM.wallMillis()));
                 RawClient wire = server.connect()) {
             for (int i = 0; i < lines.size(); i += 2) {
                 String command = lines.get(i).substring(2);
