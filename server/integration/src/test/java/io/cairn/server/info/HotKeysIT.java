@@ -1,6 +1,7 @@
 package io.cairn.server.info;
 
 import static io.cairn.testing.peer.Await.await;
+import static io.cairn.testing.peer.Await.field;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -102,9 +103,18 @@ final class HotKeysIT {
                 }
                 client.call("LRANGE", "long", "0", "-1");
             }
+            // The server measures elapsed time, so a stall can make one SET take longer than all reads of the list.
+            while (totalMicros(client, "lrange") <= totalMicros(client, "set")) {
+                client.call("LRANGE", "long", "0", "-1");
+            }
             String keys = client.call("HOTKEYS", "GET");
             assertTrue(keys.contains("by-cpu-time-us\r\n*4\r\n$4\r\nlong\r\n"), keys);
         }
+    }
+
+    private static long totalMicros(RawClient client, String command) throws IOException {
+        String statistics = field(client.call("INFO", "commandstats"), "cmdstat_" + command);
+        return Long.parseLong(statistics.replaceFirst(".*,usec=(\\d+),.*", "$1"));
     }
 
     @Test
