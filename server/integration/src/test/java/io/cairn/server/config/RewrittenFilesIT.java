@@ -137,6 +137,9 @@ class RewrittenFilesIT {
             } else {
                 tried.addAll(List.of("yes", "no", "127.0.0.1", "a b", "134217728", "1077", "77", "-1", "1"));
             }
+            if (name.equals("timeout")) {
+                tried.remove("1"); // a slow fsync in CONFIG REWRITE would make the server close this connection
+            }
             tried.add(present);
             tried.removeIf(value -> {
                 try {
