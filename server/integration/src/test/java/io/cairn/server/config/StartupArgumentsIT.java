@@ -27,9 +27,9 @@ class StartupArgumentsIT {
     @BeforeEach
     void writeFiles() throws IOException {
         Files.createDirectory(directory.resolve("sub"));
-        write("main.conf", "save 900 1\ntimeout 1\n");
-        write("more.conf", "timeout 2\nmaxmemory 22mb\nsave 60 6\n");
-        write("last.conf", "timeout 3\n");
+        write("main.conf", "save 900 1\ntimeout 1000\n");
+        write("more.conf", "timeout 2000\nmaxmemory 22mb\nsave 60 6\n");
+        write("last.conf", "timeout 3000\n");
         write("nested.conf", "include " + directory + "/more.conf\nmaxmemory-samples 7\n");
         write("sub/here.conf", "maxmemory 33mb\n");
     }
@@ -64,13 +64,13 @@ class StartupArgumentsIT {
         compare("DIR/main.conf", "--save", "300", "10", "30", "100");
         compare("DIR/main.conf", "--save", "", "--save 5 5");
         compare("DIR/main.conf", "--save");
-        compare("DIR/main.conf", "--save", "--timeout", "9");
+        compare("DIR/main.conf", "--save", "--timeout", "9000");
     }
 
     @Test
     void lastValueWins() throws IOException {
-        compare("--include", "DIR/more.conf", "--timeout", "7");
-        compare("--timeout", "7", "--include", "DIR/more.conf", "--include", "DIR/last.conf");
+        compare("--include", "DIR/more.conf", "--timeout", "7000");
+        compare("--timeout", "7000", "--include", "DIR/more.conf", "--include", "DIR/last.conf");
         compare("DIR/main.conf", "--include DIR/nested.conf", "--loglevel", "verbose");
         compare("--include", "DIR/*.conf");
         compare("--include", "DIR/none*.conf");
