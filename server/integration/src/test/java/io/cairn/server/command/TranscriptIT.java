@@ -339,6 +339,7 @@ final class TranscriptIT {
                 slowlog get -2
                 slowlog get a
                 slowlog get 1 2
+                config set slowlog-log-slower-than 600000000
                 slowlog reset
                 slowlog len
                 shutdown foo
