@@ -481,24 +481,28 @@ final class FailedCommitIT {
         }
     }
 
+    /**
+     * The transaction is the first write. An event loop iteration may end with a commit after any command, and once a
+     * commit has failed, writes are refused instead of queued.
+     */
     private static void converse(FailingStore store, RawClient wire) throws IOException {
         assertEquals("+OK\r\n", wire.call("SET", "a", "before"));
         store.failing.set(true);
         wire.send(RawClient.request("GET", "a")
-                + RawClient.request("SET", "a", "after")
-                + RawClient.request("SET", "c", "after")
-                + RawClient.request("GET", "nothing")
                 + RawClient.request("MULTI")
                 + RawClient.request("APPEND", "a", "x")
                 + RawClient.request("EXEC")
+                + RawClient.request("SET", "a", "after")
+                + RawClient.request("GET", "nothing")
+                + RawClient.request("SET", "c", "after")
                 + RawClient.request("STRLEN", "nothing"));
         assertEquals("$6\r\nbefore\r\n", wire.reply());
+        assertEquals("+OK\r\n", wire.reply());
+        assertEquals("+QUEUED\r\n", wire.reply());
         String error = wire.reply();
         assertTrue(error.startsWith("-MISCONF Cairn has stopped accepting writes"), error);
         assertEquals(error, wire.reply());
         assertEquals("$-1\r\n", wire.reply());
-        assertEquals("+OK\r\n", wire.reply());
-        assertEquals("+QUEUED\r\n", wire.reply());
         assertEquals(error, wire.reply());
         assertEquals(":0\r\n", wire.reply());
         assertEquals("$6\r\nbefore\r\n", wire.call("GET", "a"));
