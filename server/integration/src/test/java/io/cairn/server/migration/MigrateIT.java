@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.server.differential.Peer;
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.FixedCluster;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
@@ -18,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
@@ -552,20 +554,20 @@ final class MigrateIT {
 
     @Test
     void nothingIsDeletedWhileClientsArePaused() throws Exception {
+        AtomicBoolean isPaused = new AtomicBoolean();
         try (RunningServer server = RunningServer.start();
                 RawClient wire = server.connect();
                 RawClient other = server.connect();
                 FakeTarget target = new FakeTarget(command -> {
                     if (command.startsWith("RESTORE")) {
                         other.call("CLIENT", "PAUSE", "60000", "WRITE");
+                        isPaused.set(true);
                     }
                     return "+OK\r\n";
                 })) {
             wire.call("SET", "a", "1");
             wire.send(RawClient.request("MIGRATE", HOST, target.port(), "a", "0", "60000"));
-            while (target.heard().size() < 2) {
-                Thread.onSpinWait();
-            }
+            Await.await("the pause", isPaused::get);
             Thread.sleep(300);
             assertEquals(":1\r\n", other.call("EXISTS", "a"), "a replica may have been promoted that has it");
             other.call("CLIENT", "UNPAUSE");
