@@ -172,6 +172,8 @@ class WaitIT {
                 RawClient client = server.connect()) {
             long full = follow(replica);
             untilHeard(replica, full, client);
+            // The first tick with a replica may log a PING, whatever the period. This timeout needs a tick.
+            assertEquals(":1\r\n", client.call("WAIT", "2", "1"));
             assertEquals("+OK\r\n", client.call("SET", "key", "value"));
             assertEquals(":0\r\n", client.call("WAIT", "1", "1"));
             String asked = offset(client);
