@@ -120,7 +120,7 @@ class MockSourceIT {
             expect(source, "REQUEST-FAILOVER");
             assertEquals(1L, client.succeed("DBSIZE"));
             say(source, "FAILOVER-GRANTED");
-            assertThrows(IOException.class, source::receive);
+            assertThrows(IOException.class, () -> expect(source, "nothing"));
             await("the keys show", () -> client.list("KEYS", "*").size() == 2); // one was due long ago
             assertEquals("north ridge", client.text("GET", "b"));
         }
