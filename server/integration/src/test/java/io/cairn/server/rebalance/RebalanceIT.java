@@ -169,13 +169,22 @@ class RebalanceIT {
 
         succeed();
         for (int node = 0; node < 3; node++) {
-            assertEquals(KEYS / 3.0, (double) keys(node), KEYS * 0.02, "node " + node);
+            awaitKeys(node, KEYS / 3.0, KEYS * 0.02);
         }
         assertTrue(succeed().contains("nothing to move"));
 
         succeed("--by", "bytes", "--drain", "127.0.0.1:" + ports.get(2));
-        assertEquals(KEYS / 2.0, (double) keys(0), KEYS * 0.05);
-        assertEquals(KEYS, keys(0) + keys(1));
+        awaitKeys(0, KEYS / 2.0, KEYS * 0.05);
+        await("the remaining nodes have all keys", () -> keys(0) + keys(1) == KEYS);
+    }
+
+    /** On both nodes of a migration, DBSIZE may change only after the source has reported success. */
+    private void awaitKeys(int node, double expected, double tolerance) throws IOException {
+        long[] last = {0};
+        await(() -> "node " + node + " has about " + expected + " keys, not " + last[0], () -> {
+            last[0] = keys(node);
+            return Math.abs((double) last[0] - expected) <= tolerance;
+        });
     }
 
     @Test
