@@ -12,6 +12,7 @@ import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -90,6 +91,18 @@ class SlotMovesCrashIT {
         }
     }
 
+    /** A node deletes the keys of its former slots in the background, and refuses to import those slots meanwhile. */
+    private static void awaitEmptySlots(Node target) throws IOException {
+        try (RespClient client = target.connect()) {
+            for (int i = 0; i < 2 * SLOTS; i++) {
+                int slot = i;
+                Await.await(
+                        "slot " + slot + " is empty on " + target,
+                        () -> (Long) client.succeed("CLUSTER", "COUNTKEYSINSLOT", slot) == 0);
+            }
+        }
+    }
+
     /** The first two nodes authenticate to each other as a user with just the permissions that Valkey needs for a migration. */
     private static void useMinimalPermissions(Cluster cluster) throws IOException {
         for (int node = 0; node < 2; node++) {
@@ -105,10 +118,12 @@ class SlotMovesCrashIT {
             useMinimalPermissions(cluster);
             for (int round = 0; round < Tier.choose(1, 2); round++) {
                 load.awaitWrites();
+                awaitEmptySlots(cluster.node(1));
                 begin(cluster, 0, 1, 0);
                 begin(cluster, 0, 1, SLOTS);
                 awaitOwner(cluster, 1, " 0-999");
                 load.awaitWrites();
+                awaitEmptySlots(cluster.node(0));
                 begin(cluster, 1, 0, 0);
                 awaitOwner(cluster, 0, " 0-499");
                 begin(cluster, 1, 0, SLOTS);
