@@ -56,6 +56,9 @@ class GroupIT {
         assertContains("use GROUP FAILOVER", replica.reply("REPLICAOF", "NO", "ONE"));
         assertContains("use GROUP FAILOVER", primary.reply("FAILOVER"));
         assertContains("already knows the primary", replica.reply("GROUP", "CREATE"));
+        for (Node node : nodes.without(primary)) { // A replica reports a problem until it has the final membership.
+            Await.await("the replica counts", () -> !node.info().contains("not_counting_reason"));
+        }
         assertContains(
                 "standalone group, 3 nodes",
                 CommandRun.of("status", "-h", "127.0.0.1", "-p", replica.port())
