@@ -51,6 +51,7 @@ class JoinIT {
         CommandRun.of("check-members", all.get(0), all.get(1), all.get(2)).exited(0);
         String absent = "127.0.0.1:" + FreePort.find();
         for (Node listed : all.subList(0, 2)) {
+            listed.awaitInfo("quorum_members:3"); // The primary does not wait for both replicas to learn this.
             String out =
                     CommandRun.of("check-members", absent, listed).exited(3).out();
             assertTrue(out.contains("has 3 members, but only 2 nodes are listed"), out);
