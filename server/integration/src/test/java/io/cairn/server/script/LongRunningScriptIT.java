@@ -26,7 +26,7 @@ final class LongRunningScriptIT {
     private static final String LIBRARY = "#!lua name=l\nredis.register_function('last', function(keys)"
             + " redis.call('append', keys[1], 'x') while true do end end)"
             + " redis.register_function('last_a_while', function(keys)"
-            + " redis.call('append', keys[1], 'x') for i = 1, 5e7 do end end)";
+            + " redis.call('append', keys[1], 'x') while redis.call('pubsub', 'numsub', 'go')[2] == 0 do end end)";
 
     /** A server in which a script has the key {@code k}, and does not end by itself. */
     private static final class Scene implements AutoCloseable {
@@ -47,7 +47,7 @@ final class LongRunningScriptIT {
             await("it runs for a while", () -> lastedMillis() >= ON_A_THREAD_OF_ITS_OWN_MILLIS);
         }
 
-        /** One in which the script ends by itself. */
+        /** One in which the script ends when a client subscribes to the channel {@code go}. */
         static Scene ofAWhile() throws IOException {
             return new Scene("last_a_while", List.of("--busy-reply-threshold", "600000"));
         }
@@ -126,6 +126,7 @@ final class LongRunningScriptIT {
                     RawClient other = scene.server.connect()) {
                 one.send(RawClient.request("SET", "k", "v") + RawClient.request("GET", "k"));
                 other.send(RawClient.request("SWAPDB", "0", "1") + RawClient.request("PING"));
+                assertTrue(scene.wire.call("SUBSCRIBE", "go").contains("subscribe"));
                 assertEquals("+OK\r\n", one.reply());
                 one.reply();
                 assertEquals("+OK\r\n", other.reply());
