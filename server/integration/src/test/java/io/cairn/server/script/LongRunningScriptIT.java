@@ -39,7 +39,10 @@ final class LongRunningScriptIT {
         }
 
         private Scene(String function, List<String> directives) throws IOException {
-            server = RunningServer.start(directives.toArray(String[]::new));
+            // With a single event loop, FUNCTION STATS sees the script only after it has moved to a worker thread.
+            List<String> all = new ArrayList<>(List.of("--io-threads", "1"));
+            all.addAll(directives);
+            server = RunningServer.start(all.toArray(String[]::new));
             wire = server.connect();
             script = server.connect();
             script.call("FUNCTION", "LOAD", LIBRARY);
