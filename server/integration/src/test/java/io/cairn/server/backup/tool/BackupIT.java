@@ -55,6 +55,15 @@ final class BackupIT {
         return RunningServer.start(all.toArray(String[]::new));
     }
 
+    /** Starts a primary that already has a key, so that the first base backup of its replica contains it. */
+    private RunningServer startWithKey(String key, String value) throws IOException {
+        RunningServer server = start();
+        try (RespClient client = new RespClient(server.port())) {
+            client.succeed("SET", key, value);
+        }
+        return server;
+    }
+
     private Map<Path, FileTime> files() throws IOException {
         Map<Path, FileTime> times = new TreeMap<>();
         for (Path file : LiveDirectory.files(archive)) {
@@ -218,7 +227,7 @@ final class BackupIT {
     /** After a full resync the rest of the old WAL is archived, followed by a new base backup. */
     @Test
     void aFullResyncEndsAHistory() throws IOException {
-        try (RunningServer one = start();
+        try (RunningServer one = startWithKey("a", "1");
                 RunningServer other = start();
                 RunningServer replica = start(
                         "--archive-dir",
@@ -230,7 +239,6 @@ final class BackupIT {
                 RespClient first = new RespClient(one.port());
                 RespClient second = new RespClient(other.port());
                 RespClient client = new RespClient(replica.port())) {
-            first.succeed("SET", "a", "1");
             second.succeed("SET", "b", "1");
             Await.awaitInSync(first, client);
             Await.await("a base of it", () -> ToolRun.of("list", archive).out().contains(" 1 "));
@@ -420,7 +428,7 @@ final class BackupIT {
         Path flag = Files.createFile(directory.resolve("works"));
         String command =
                 "case %f in log/*) test -e " + flag + " || exit 1; sleep 1.5;; esac; install -D %p " + archive + "/%f";
-        try (RunningServer one = start();
+        try (RunningServer one = startWithKey("a", "1");
                 RunningServer other = start();
                 RunningServer replica = start(
                         "--archive-command",
@@ -432,7 +440,6 @@ final class BackupIT {
                 RespClient first = new RespClient(one.port());
                 RespClient second = new RespClient(other.port());
                 RespClient client = new RespClient(replica.port())) {
-            first.succeed("SET", "a", "1");
             second.succeed("SET", "b", "x".repeat(200_000)); // so that offsets are far from those of the first
             Await.awaitInSync(first, client);
             Await.await("a base of it", () -> ToolRun.of("list", archive).out().contains(" 1 "));
