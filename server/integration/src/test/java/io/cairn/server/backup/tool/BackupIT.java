@@ -443,6 +443,7 @@ final class BackupIT {
             second.succeed("SET", "b", "x".repeat(200_000)); // so that offsets are far from those of the first
             Await.awaitInSync(first, client);
             Await.await("a base of it", () -> ToolRun.of("list", archive).out().contains(" 1 "));
+            Await.awaitInfo(client, "backup_in_progress:0");
             Files.delete(flag);
             first.succeed("SET", "a", "2");
             Await.awaitInSync(first, client);
