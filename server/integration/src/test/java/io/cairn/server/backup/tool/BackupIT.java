@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.TestClock;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.server.differential.Peer;
 import io.cairn.testing.LiveDirectory;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.FutureTask;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -477,16 +479,27 @@ final class BackupIT {
 
     /** A hung command delays a shutdown only until archive-shutdown-timeout. */
     @Test
-    void hangingArchiveCommandIsKilledAtShutdown() throws IOException {
+    void hangingArchiveCommandIsKilledAtShutdown() throws Exception {
         Path began = directory.resolve("began");
         Path hangs = directory.resolve("hangs");
         String command = "if test -e " + hangs + "; then touch " + began + "; exec sleep 100000; fi";
-        try (RunningServer server = start("--archive-command", command, "--archive-timeout", "0");
+        String[] directives = {
+            "--archive-command", command, "--archive-timeout", "0", "--archive-shutdown-timeout", "60"
+        };
+        TestClock clock = TestClock.running();
+        FutureTask<Boolean> timeout = new FutureTask<>(() -> {
+            Await.await("the command hangs", () -> Files.exists(began));
+            clock.advance(60_000);
+            return true;
+        });
+        try (RunningServer server = RunningServer.start(clock, directives);
                 RespClient client = new RespClient(server.port())) {
             awaitArchived(client);
             Files.createFile(hangs);
             client.succeed("SET", "a", "1");
+            new Thread(timeout, "shutdown-timeout").start();
         }
+        timeout.get();
         assertTrue(Files.exists(began), "the shutdown tried to archive the last write");
     }
 
