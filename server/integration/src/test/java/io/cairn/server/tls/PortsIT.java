@@ -68,7 +68,8 @@ class PortsIT {
 
     @Test
     void servesAsManyClientsAsWithoutTls() throws Exception {
-        try (RunningServer server = start("--maxclients", "2");
+        // A single event loop admits the connections in the order in which they arrive.
+        try (RunningServer server = start("--maxclients", "2", "--io-threads", "1");
                 RespClient plain = new RespClient(server.port())) {
             Await.awaitText("connected_clients:1\r\n", () -> plain.text("INFO", "clients"));
             try (SecureClient second = new SecureClient(securePort, directory, "client");
