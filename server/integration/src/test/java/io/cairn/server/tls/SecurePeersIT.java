@@ -17,7 +17,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -145,8 +148,9 @@ class SecurePeersIT {
                 Await.awaitText("cluster_known_nodes:3", () -> each.text("CLUSTER", "INFO"));
             }
             redirectsToThePortOfTheSameKind(one, ports[0], second.port(), ports[1], third.port(), ports[2]);
-            movesASlot(one, two, ports[1]); // "foo" is in slot 12182, "bar" in 5061
-            movesASlot(one, three, ports[2]);
+            List<RespClient> nodes = List.of(one, two, three);
+            movesASlot(nodes, one, two, ports[1]); // "foo" is in slot 12182, "bar" in 5061
+            movesASlot(nodes, one, three, ports[2]);
         }
     }
 
@@ -162,7 +166,9 @@ class SecurePeersIT {
     }
 
     /** There and back. */
-    private static void movesASlot(RespClient from, RespClient to, int toPort) throws IOException {
+    private static void movesASlot(List<RespClient> nodes, RespClient from, RespClient to, int toPort)
+            throws IOException {
+        awaitStableEpochs(nodes);
         String fromId = from.text("CLUSTER", "MYID");
         String toId = to.text("CLUSTER", "MYID");
         from.succeed("SET", "bar", "x".repeat(200_000));
@@ -173,10 +179,33 @@ class SecurePeersIT {
         from.succeed("CLUSTER", "SETSLOT", 5061, "NODE", toId);
         assertEquals("x".repeat(200_000), to.text("GET", "bar"));
         to.succeed("DEL", "bar");
+        awaitStableEpochs(nodes);
         from.succeed("CLUSTER", "SETSLOT", 5061, "IMPORTING", toId);
         to.succeed("CLUSTER", "SETSLOT", 5061, "MIGRATING", fromId);
         from.succeed("CLUSTER", "SETSLOT", 5061, "NODE", fromId);
         to.succeed("CLUSTER", "SETSLOT", 5061, "NODE", fromId);
+    }
+
+    /** A node must know all config epochs when it claims a slot, or a delayed message can override its claim. */
+    private static void awaitStableEpochs(List<RespClient> nodes) throws IOException {
+        Await.await("all nodes know the same distinct config epochs", () -> {
+            Map<String, String> epochs = configEpochs(nodes.get(0));
+            for (RespClient node : nodes) {
+                if (!configEpochs(node).equals(epochs)) {
+                    return false;
+                }
+            }
+            return Set.copyOf(epochs.values()).size() == nodes.size();
+        });
+    }
+
+    private static Map<String, String> configEpochs(RespClient node) throws IOException {
+        Map<String, String> epochs = new HashMap<>();
+        for (String line : node.text("CLUSTER", "NODES").lines().toList()) {
+            String[] fields = line.split(" ", -1);
+            epochs.put(fields[0], fields[6]);
+        }
+        return epochs;
     }
 
     @Test
