@@ -123,14 +123,18 @@ public final class MeteredProxy implements AutoCloseable {
 
     /** Forwards this many more bytes, and returns when that is done. */
     public void forward(long bytes) throws IOException {
-        long end = forwarded() + bytes;
-        limit(end);
+        long end = limitToFurther(bytes);
         Await.await(() -> end + " bytes instead of " + forwarded(), () -> forwarded() == end);
     }
 
     /** Removes the quota. */
     public void forwardAll() {
         limit(Long.MAX_VALUE);
+    }
+
+    private synchronized long limitToFurther(long bytes) {
+        limit(forwarded + bytes);
+        return limit;
     }
 
     private synchronized void limit(long bytes) {
