@@ -115,8 +115,8 @@ final class Functions implements FunctionEngine {
      *
      * @throws CommandException if the code fails
      */
-    private List<Function> register(FunctionLibrary library) {
-        return interpreters.with(interpreter -> interpreter.functions(library));
+    private List<Function> register(FunctionLibrary library, boolean isAccepted) {
+        return interpreters.with(interpreter -> interpreter.functions(library, isAccepted));
     }
 
     private static String folded(String name) {
@@ -129,7 +129,7 @@ final class Functions implements FunctionEngine {
      */
     private List<Function> load(FunctionLibrary library) {
         try {
-            return register(library);
+            return register(library, true);
         } catch (CommandException e) {
             LOG.warn("cannot load function library name={} reason=\"{}\"", library.name(), e.reply());
             return List.of();
@@ -137,9 +137,9 @@ final class Functions implements FunctionEngine {
     }
 
     @Override
-    public void check(FunctionLibrary library, Collection<FunctionLibrary> others) {
+    public void check(FunctionLibrary library, Collection<FunctionLibrary> others, boolean isAccepted) {
         retain(Stream.concat(Stream.of(library), others.stream()));
-        List<Function> added = register(library);
+        List<Function> added = register(library, isAccepted);
         if (added.isEmpty()) {
             throw new CommandException("ERR No functions registered");
         }

@@ -19,6 +19,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +31,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class Interpreter implements Watch {
     private static final String BAD_ARGUMENTS = "ERR Lua redis lib command arguments must be strings or integers";
-    private static final long LOAD_NANOS = 500_000_000;
+
+    /** The time that the code of a client's new library may take, as in Redis. */
+    private static final long NEW_LIBRARY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** An accepted library must also load in a JVM that is cold or stalls. This limit only ends an endless loop. */
+    private static final long ACCEPTED_LIBRARY_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     /** Bytes that a script may allocate or process on an event loop before it is moved to the worker pool. */
     private static final long MAX_BYTES_ON_LOOP = 1 << 20;
 
@@ -116,7 +123,7 @@ final class Interpreter implements Watch {
 
     /** Like {@link #run(ScriptRun, Prototype, List, List)}, for a function. */
     Reply run(ScriptRun script, Function function, List<byte[]> keys, List<byte[]> args) {
-        LuaFunction callback = loaded(function.library()).callback(function.name());
+        LuaFunction callback = loaded(function.library(), true).callback(function.name());
         sandbox.enterFunction();
         return outcome(script, callback, LuaConversions.list(lua, keys), LuaConversions.list(lua, args));
     }
@@ -152,17 +159,18 @@ final class Interpreter implements Watch {
     /**
      * Returns the functions that a library registers.
      *
+     * @param isAccepted whether this server or its primary has already accepted the library
      * @throws CommandException if its code fails
      */
-    List<Function> functions(FunctionLibrary library) {
-        return loaded(library).functions();
+    List<Function> functions(FunctionLibrary library, boolean isAccepted) {
+        return loaded(library, isAccepted).functions();
     }
 
-    private Registration loaded(FunctionLibrary library) {
+    private Registration loaded(FunctionLibrary library, boolean isAccepted) {
         Compiled code = compiled.of(library);
         Registration known = libraries.get(library.name());
         if (known == null || known.compiled().code() != code.code()) {
-            Registration now = register(code);
+            Registration now = register(code, isAccepted ? ACCEPTED_LIBRARY_NANOS : NEW_LIBRARY_NANOS);
             if (known != null) {
                 known.values().forEach(lua::release);
             }
@@ -185,8 +193,8 @@ final class Interpreter implements Watch {
         }
     }
 
-    private Registration register(Compiled library) {
-        Registration registration = new Registration(library, Stopwatch.nanos() + LOAD_NANOS);
+    private Registration register(Compiled library, long maxNanos) {
+        Registration registration = new Registration(library, Stopwatch.nanos() + maxNanos);
         loading = registration;
         try {
             sandbox.load(library.code());

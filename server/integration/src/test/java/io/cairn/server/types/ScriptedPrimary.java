@@ -17,7 +17,7 @@ import java.nio.ByteBuffer;
  *
  * <p><i>Confined to the test's thread.</i>
  */
-final class ScriptedPrimary implements AutoCloseable {
+public final class ScriptedPrimary implements AutoCloseable {
     private static final String EMPTY_RDB = "REDIS0009\u00ff" + "\0".repeat(Long.BYTES);
 
     private final RespClient replica;
@@ -25,7 +25,7 @@ final class ScriptedPrimary implements AutoCloseable {
     private long offset;
 
     /** Makes the server of a client the replica of this primary. */
-    ScriptedPrimary(RespClient replica) throws IOException {
+    public ScriptedPrimary(RespClient replica) throws IOException {
         this(replica, EMPTY_RDB);
     }
 
@@ -63,7 +63,7 @@ final class ScriptedPrimary implements AutoCloseable {
     }
 
     /** Sends commands, whose arguments are separated by spaces, and waits until the replica has applied them. */
-    void send(String... commands) throws IOException {
+    public void send(String... commands) throws IOException {
         for (String command : commands) {
             sendEncoded(RawClient.request(command.split(" ", -1)));
         }
@@ -71,7 +71,7 @@ final class ScriptedPrimary implements AutoCloseable {
     }
 
     /** Sends bytes of the stream, and returns the offset after them. */
-    long sendEncoded(String bytes) throws IOException {
+    public long sendEncoded(String bytes) throws IOException {
         write(bytes);
         offset += bytes.length();
         return offset;

@@ -117,8 +117,9 @@ public final class FunctionCommands {
     }
 
     private void check(Call call, FunctionLibrary library, Collection<FunctionLibrary> others) {
-        engine.check(library, others);
-        if (!call.batch().mode().isStreaming()) { // a replica must accept what its primary has accepted
+        boolean isAccepted = call.batch().mode().isStreaming(); // a replica must accept what its primary has accepted
+        engine.check(library, others, isAccepted);
+        if (!isAccepted) {
             engine.checkMemory();
         }
     }

@@ -32,9 +32,10 @@ public interface FunctionEngine {
     /**
      * Checks that a library can be loaded together with the others.
      *
+     * @param isAccepted whether a primary has accepted the library, so that its code may take longer
      * @throws io.cairn.server.command.CommandException if its code fails or a function name is already taken
      */
-    void check(FunctionLibrary library, Collection<FunctionLibrary> others);
+    void check(FunctionLibrary library, Collection<FunctionLibrary> others, boolean isAccepted);
 
     /**
      * Checks that the libraries of the last {@link #check} together fit into the memory that is reserved for them.
@@ -55,7 +56,7 @@ public interface FunctionEngine {
     /** Accepts every library, because the server that logged it has already checked it. */
     FunctionEngine TRUSTING = new FunctionEngine() {
         @Override
-        public void check(FunctionLibrary library, Collection<FunctionLibrary> others) {
+        public void check(FunctionLibrary library, Collection<FunctionLibrary> others, boolean isAccepted) {
             // Already checked by the server that logged the library.
         }
 
