@@ -120,6 +120,9 @@ public interface ClusterControl {
     /** SETSLOT NODE: assigns the slot to the given node. */
     void assign(int slot, String nodeId);
 
+    /** Fails if the deletion of this node's former keys includes one of the slots, even if that is already empty. */
+    void requireDropped(BitSet slots);
+
     /**
      * Starts the handover of slots: allows the target node to claim them, whatever its epoch. The two nodes may briefly
      * disagree about the owner, so writes to these slots block until the target owns them or {@link #cancelHandover} is

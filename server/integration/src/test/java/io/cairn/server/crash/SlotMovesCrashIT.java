@@ -12,7 +12,6 @@ import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
-import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -91,16 +90,20 @@ class SlotMovesCrashIT {
         }
     }
 
-    /** A node deletes the keys of its former slots in the background, and refuses to import those slots meanwhile. */
-    private static void awaitEmptySlots(Node target) throws IOException {
-        try (RespClient client = target.connect()) {
-            for (int i = 0; i < 2 * SLOTS; i++) {
-                int slot = i;
-                Await.await(
-                        "slot " + slot + " is empty on " + target,
-                        () -> (Long) client.succeed("CLUSTER", "COUNTKEYSINSLOT", slot) == 0);
+    /** Waits for a migration, and begins it again if the target is still deleting the former keys of those slots. */
+    private static void complete(Cluster cluster, int source, int target, int first) throws IOException {
+        String range = "slot_ranges, " + first + "-" + (first + SLOTS - 1) + ",";
+        Await.awaitText("state, success", () -> {
+            String all = cluster.node(source).text("CLUSTER", "GETSLOTMIGRATIONS");
+            String latest = Stream.of(all.split("]", -1))
+                    .filter(migration -> migration.contains(range))
+                    .findFirst()
+                    .orElseThrow(() -> new AssertionError(all));
+            if (latest.contains("still holds keys from before")) {
+                begin(cluster, source, target, first);
             }
-        }
+            return latest;
+        });
     }
 
     /** The first two nodes authenticate to each other as a user with just the permissions that Valkey needs for a migration. */
@@ -118,15 +121,17 @@ class SlotMovesCrashIT {
             useMinimalPermissions(cluster);
             for (int round = 0; round < Tier.choose(1, 2); round++) {
                 load.awaitWrites();
-                awaitEmptySlots(cluster.node(1));
                 begin(cluster, 0, 1, 0);
                 begin(cluster, 0, 1, SLOTS);
+                complete(cluster, 0, 1, 0);
+                complete(cluster, 0, 1, SLOTS);
                 awaitOwner(cluster, 1, " 0-999");
                 load.awaitWrites();
-                awaitEmptySlots(cluster.node(0));
                 begin(cluster, 1, 0, 0);
+                complete(cluster, 1, 0, 0);
                 awaitOwner(cluster, 0, " 0-499");
                 begin(cluster, 1, 0, SLOTS);
+                complete(cluster, 1, 0, SLOTS);
                 awaitOwner(cluster, 0, " 0-5460");
             }
         });

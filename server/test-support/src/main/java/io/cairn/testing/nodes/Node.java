@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
@@ -183,12 +184,25 @@ public final class Node extends Endpoint {
         }
         Stream.of(program.defaults(), directives, List.of(more)).forEach(arguments::addAll);
         if (program.equals(Program.IN_PROCESS)) {
-            server = RunningServer.start(clock, step -> steps.at(step), arguments.toArray(String[]::new));
+            server = RunningServer.start(clock, new CurrentObserver(), arguments.toArray(String[]::new));
             return;
         }
         List<String> command = new ArrayList<>(wrapper);
         command.addAll(program.commandLine(hasConfigFile ? List.of(configFile(arguments)) : arguments));
         process.launch(command, disk == null ? Map.of() : disk().environment());
+    }
+
+    /** Passes the engine's steps to the latest observer. */
+    private final class CurrentObserver implements StepObserver {
+        @Override
+        public void at(Step step) {
+            steps.at(step);
+        }
+
+        @Override
+        public void mayBeOvertaken() {
+            steps.mayBeOvertaken();
+        }
     }
 
     private String configFile(List<String> arguments) throws IOException {

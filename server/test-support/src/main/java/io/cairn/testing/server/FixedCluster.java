@@ -283,6 +283,11 @@ public final class FixedCluster implements ClusterControl {
     public void saveConfig() {}
 
     @Override
+    public void requireDropped(BitSet slots) {
+        // This cluster never deletes keys.
+    }
+
+    @Override
     public int failureReports(String nodeId) {
         return 0;
     }

@@ -149,6 +149,7 @@ public final class Imports implements AutoCloseable {
                 .forEach(slot -> require(
                         batch.whole().keysInSlot(slot) == 0,
                         "Slot " + slot + " still holds keys from before, try again"));
+        control.requireDropped(slots); // A deletion in progress would also delete the imported keys.
         require(moves.begin(move) < 0, "Slot is already being imported on the target by a different migration");
         batch.whole().importing(name, slots);
         CommittableBatch.of(batch).logOutOfBand(call.args());

@@ -392,6 +392,11 @@ public final class NodeControl implements ClusterControl {
     }
 
     @Override
+    public void requireDropped(BitSet slots) {
+        machine.run(operator -> operator.requireDropped(slots));
+    }
+
+    @Override
     public int failureReports(String nodeId) {
         return machine.failureReports(nodeId);
     }

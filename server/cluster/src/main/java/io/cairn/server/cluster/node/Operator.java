@@ -206,6 +206,10 @@ final class Operator {
         }
     }
 
+    void requireDropped(BitSet slots) {
+        slots.stream().forEach(this::requireDropped);
+    }
+
     private void requireDropped(int slot) {
         require(!claims.isDropping(slot), "Slot " + slot + " still holds keys from before, try again");
     }
@@ -370,7 +374,7 @@ final class Operator {
                 ports.nowMillis() - askedMillis < Math.min(ports.settings().timeoutMillis() / 2, TAKEN_WITHIN_MILLIS),
                 "The slot handover has timed out");
         requireOwner(slots, known(from, "Unknown node "));
-        slots.stream().forEach(this::requireDropped);
+        requireDropped(slots);
         slots.stream().forEach(slot -> {
             nodes.importing.remove(slot);
             nodes.own(slot, nodes.myself());

@@ -4,9 +4,12 @@ import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Endpoint;
+import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
@@ -15,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -117,6 +121,46 @@ class SlotMovesIT {
 
             nodes.node(1).server().end();
         }
+    }
+
+    /** Slows down the deletion of former slots, whose batches must still end. */
+    private static final class SlowDeletion implements StepObserver {
+        @Override
+        public void at(Step step) {}
+
+        @Override
+        public void mayBeOvertaken() {
+            if (StackWalker.getInstance()
+                    .walk(frames ->
+                            frames.anyMatch(frame -> frame.getClassName().equals(KeyDeletion.class.getName())))) {
+                LockSupport.parkNanos(1_000_000);
+            }
+        }
+    }
+
+    /** The deletion empties slot 0 first. It would find the imported key in a later step, and delete that too. */
+    @Test
+    void anEmptiedSlotReturnsOnlyAfterTheWholeDeletion() throws IOException {
+        Cluster nodes = Cluster.create(testbed.startClusterNodes(2), 2);
+        Node first = nodes.node(0);
+        Node second = nodes.node(1);
+        first.text("SET", "{06S}key", "value");
+        first.call("EVAL", "for i = 1, 50000 do redis.call('SET', KEYS[1] .. i, i) end", 1, "{b}");
+        first.observe(new SlowDeletion());
+        nodes.migrate(first, second, 0, 4000);
+        await("slot 0 is empty", () -> first.reply("CLUSTER", "COUNTKEYSINSLOT", 0).equals("0"));
+
+        second.text("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 0, "NODE", first.id());
+        String outcome = Cluster.awaitEndOfMigration(second);
+        assertTrue(outcome.contains("handshake") && outcome.contains("Slot 0 still holds keys from before"), outcome);
+        assertEquals("0", first.reply("DBSIZE"), "the remaining keys stay hidden");
+
+        first.observe(StepObserver.NONE);
+        await("the deletion has finished", () -> first.reply("CLUSTER", "SETSLOT", 0, "IMPORTING", second.id())
+                .equals("OK"));
+        first.text("CLUSTER", "SETSLOT", 0, "STABLE");
+        nodes.migrate(second, first, 0, 0);
+        first.awaitReply("value", "GET", "{06S}key");
     }
 
     private static RespClient subscriber(RunningServer node, Object... command) throws IOException {
