@@ -127,8 +127,11 @@ final class LongRunningScriptIT {
         try (Scene scene = Scene.ofAWhile()) {
             try (RawClient one = scene.server.connect();
                     RawClient other = scene.server.connect()) {
+                assertEquals("+PONG\r\n+PONG\r\n", one.call("PING") + other.call("PING"));
                 one.send(RawClient.request("SET", "k", "v") + RawClient.request("GET", "k"));
                 other.send(RawClient.request("SWAPDB", "0", "1") + RawClient.request("PING"));
+                assertEquals("+PONG\r\n", scene.wire.call("PING")); // the event loop has read both pipelines
+                assertFalse(one.isAnswered() || other.isAnswered());
                 assertTrue(scene.wire.call("SUBSCRIBE", "go").contains("subscribe"));
                 assertEquals("+OK\r\n", one.reply());
                 one.reply();
