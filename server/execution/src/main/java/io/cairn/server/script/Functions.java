@@ -31,13 +31,19 @@ import org.slf4j.LoggerFactory;
 final class Functions implements FunctionEngine {
     private static final Logger LOG = LoggerFactory.getLogger(Functions.class);
 
-    private record State(long changes, List<FunctionLibrary> libraries, long textBytes, Map<String, Function> byName) {}
+    /** @param isComplete whether every library could be loaded */
+    private record State(
+            long changes,
+            List<FunctionLibrary> libraries,
+            long textBytes,
+            Map<String, Function> byName,
+            boolean isComplete) {}
 
     private final Scripts scripts;
     private final Interpreters interpreters;
     private final CompiledLibraries compiled;
     private final long maxBytes;
-    private volatile State state = new State(-1, List.of(), 0, Map.of());
+    private volatile State state = new State(-1, List.of(), 0, Map.of(), true);
 
     Functions(Scripts scripts, Interpreters interpreters, CompiledLibraries compiled, long maxBytes) {
         this.scripts = scripts;
@@ -53,7 +59,14 @@ final class Functions implements FunctionEngine {
         if (batch.isExclusive()) {
             return read(batch).byName().get(folded(name)); // the batch may have changed libraries itself
         }
-        return state(batch).byName().get(folded(name));
+        State now = state(batch);
+        Function function = now.byName().get(folded(name));
+        if (function != null || now.isComplete()) {
+            return function;
+        }
+        now = read(batch); // a library may have failed only because other scripts used the memory
+        state = now;
+        return now.byName().get(folded(name));
     }
 
     private State state(CommandBatch batch) {
@@ -95,13 +108,16 @@ final class Functions implements FunctionEngine {
         Collection<FunctionLibrary> libraries = Libraries.all(batch);
         retain(libraries.stream());
         long textBytes = 0;
+        boolean isComplete = true;
         for (FunctionLibrary library : libraries) {
             textBytes += library.code().length;
-            for (Function function : load(library)) {
+            List<Function> functions = load(library);
+            isComplete &= !functions.isEmpty();
+            for (Function function : functions) {
                 found.put(folded(function.name()), function);
             }
         }
-        return new State(changes, libraries.stream().map(compiled::shared).toList(), textBytes, found);
+        return new State(changes, libraries.stream().map(compiled::shared).toList(), textBytes, found, isComplete);
     }
 
     /** Releases the code and the Lua state of all other libraries. */

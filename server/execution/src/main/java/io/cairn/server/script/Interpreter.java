@@ -159,7 +159,7 @@ final class Interpreter implements Watch {
     /**
      * Returns the functions that a library registers.
      *
-     * @param isAccepted whether this server or its primary has already accepted the library
+     * @param isAccepted whether this server or another one has already accepted the library
      * @throws CommandException if its code fails
      */
     List<Function> functions(FunctionLibrary library, boolean isAccepted) {

@@ -117,7 +117,7 @@ public final class FunctionCommands {
     }
 
     private void check(Call call, FunctionLibrary library, Collection<FunctionLibrary> others) {
-        boolean isAccepted = call.batch().mode().isStreaming(); // a replica must accept what its primary has accepted
+        boolean isAccepted = call.batch().mode().isStreaming(); // by the server that wrote the stream
         engine.check(library, others, isAccepted);
         if (!isAccepted) {
             engine.checkMemory();

@@ -32,7 +32,7 @@ public interface FunctionEngine {
     /**
      * Checks that a library can be loaded together with the others.
      *
-     * @param isAccepted whether a primary has accepted the library, so that its code may take longer
+     * @param isAccepted whether the library comes from another server, as in an AOF, so that its code may take longer
      * @throws io.cairn.server.command.CommandException if its code fails or a function name is already taken
      */
     void check(FunctionLibrary library, Collection<FunctionLibrary> others, boolean isAccepted);

@@ -12,8 +12,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The time limit of FUNCTION LOAD applies only to a client's new library, so that a stall makes no function vanish. */
-final class SlowLibraryIT {
+/** The functions of an accepted library do not vanish because the server was slow or short of memory when it ran its code. */
+final class AcceptedLibraryIT {
     @TempDir
     private Path directory;
 
@@ -30,6 +30,25 @@ final class SlowLibraryIT {
                 assertTrue(refusal.message().contains("FUNCTION LOAD timeout"), refusal.message());
                 return iterations;
             }
+        }
+    }
+
+    @Test
+    void aLibraryThatFailedToLoadIsLoadedAgain() throws IOException {
+        String large = "#!lua name=large\nlocal s = 'x' for i = 1, 25 do s = s .. s end\n"
+                + "redis.register_function{function_name='f', callback=function() return #s end, flags={'no-writes'}}";
+        LuaMemory otherScripts = new LuaMemory();
+        otherScripts.count(Runtime.getRuntime().maxMemory() >> 10);
+        try (RunningServer server = RunningServer.inMemory();
+                RespClient client = new RespClient(server.port());
+                ScriptedPrimary primary = new ScriptedPrimary(client)) {
+            primary.sendEncoded(RawClient.request("FUNCTION", "LOAD", large));
+            primary.send("SET after load");
+            assertEquals(new RespClient.Failure("ERR Function not found"), client.call("FCALL_RO", "f", 0));
+            otherScripts.count(0);
+            assertEquals(1L << 25, client.call("FCALL_RO", "f", 0));
+        } finally {
+            otherScripts.count(0);
         }
     }
 
