@@ -49,7 +49,7 @@ public final class Topology {
      * @param slots disjoint slot sets by node ID; they are copied
      * @param migrating the migrating slots, each with the ID of its target node
      * @param importing the importing slots, each with the ID of its source node
-     * @param held the slots that are being handed over (see {@link #isHeld}); must not be modified afterwards
+     * @param held the slots whose writes block (see {@link #isHeld}); must not be modified afterwards
      */
     public Topology(
             String myId,
@@ -187,7 +187,7 @@ public final class Topology {
 
     /**
      * Returns whether writes to the slot block, because its handover to or from another node is not yet known to both
-     * nodes.
+     * nodes, or because its former keys are still being deleted.
      */
     public boolean isHeld(int slot) {
         return held.get(slot);

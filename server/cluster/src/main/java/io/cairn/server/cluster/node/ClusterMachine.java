@@ -202,6 +202,9 @@ public final class ClusterMachine {
     }
 
     private void settle(boolean reevaluates) {
+        if (!ports.isLoading()) {
+            claims.holdEmptying();
+        }
         boolean isChanged = nodes.takeChanged();
         shard.settle(isChanged || reevaluates);
         isChanged |= nodes.takeChanged();

@@ -60,6 +60,9 @@ final class KnownNodes {
     /** Slots that this node has taken over but not yet announced. */
     final BitSet taken = new BitSet(Topology.SLOTS);
 
+    /** Slots of this node whose former keys are still being deleted. */
+    private BitSet emptying = new BitSet();
+
     /** On a primary, the open slots as last sent to its replicas. On a replica, the newest ones that it has received. */
     OpenSlots replicated = OpenSlots.NONE;
 
@@ -269,6 +272,13 @@ final class KnownNodes {
         }
     }
 
+    void emptying(BitSet next) {
+        if (!emptying.equals(next)) {
+            emptying = next;
+            touch();
+        }
+    }
+
     Topology topology() {
         List<ClusterNode> nodes = new ArrayList<>(byId.size());
         Map<String, BitSet> slots = new HashMap<>();
@@ -277,6 +287,7 @@ final class KnownNodes {
             slots.put(node.id(), node.slots);
         }
         BitSet held = (BitSet) taken.clone();
+        held.or(emptying);
         given.keySet().forEach(held::set);
         return new Topology(myself.id(), nodes, slots, ids(migrating), ids(importing), held, state, currentEpoch);
     }

@@ -179,7 +179,7 @@ final class Operator {
         BitSet all = new BitSet(Topology.SLOTS);
         all.set(0, Topology.SLOTS);
         nodes.replicated = OpenSlots.NONE;
-        role.lead(Promotion.Unelected.DETACHED, () -> claims.drop(all, () -> {}));
+        role.leadAndFlush(() -> claims.drop(all, () -> {}));
     }
 
     /** Leaves the shard and becomes an empty primary. */
@@ -198,7 +198,7 @@ final class Operator {
         requireNoStandby();
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             require(nodes.owner(slot) == null, "Slot " + slot + " is already busy");
-            requireDropped(slot);
+            requireVacant(slot);
         }
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             nodes.importing.remove(slot);
@@ -207,11 +207,16 @@ final class Operator {
     }
 
     void requireDropped(BitSet slots) {
-        slots.stream().forEach(this::requireDropped);
+        slots.stream().forEach(slot -> requireNoDeletion(slot, claims.isDropping(slot)));
     }
 
-    private void requireDropped(int slot) {
-        require(!claims.isDropping(slot), "Slot " + slot + " still holds keys from before, try again");
+    /** Also refuses the slots of an atomic import, whose keys are deleted if it has been interrupted. */
+    private void requireVacant(int slot) {
+        requireNoDeletion(slot, claims.isDropping(slot) || ports.slots().isArriving(slot));
+    }
+
+    private static void requireNoDeletion(int slot, boolean isDeleted) {
+        require(!isDeleted, "Slot " + slot + " still holds keys from before, try again");
     }
 
     void deleteSlots(BitSet slots) {
@@ -237,7 +242,7 @@ final class Operator {
         requirePrimary();
         require(nodes.owner(slot) != nodes.myself(), "I'm already the owner of hash slot " + slot);
         KnownNode source = target(from, "I don't know about node ");
-        requireDropped(slot);
+        requireVacant(slot);
         nodes.importing.put(slot, source);
         nodes.touch();
     }
@@ -276,7 +281,7 @@ final class Operator {
                 !wasMine || next == myself || ports.slots().keysIn(slot) == 0,
                 "Can't assign hashslot " + slot + " to a different node while I still hold keys for this hash slot.");
         if (next == myself && !wasMine) {
-            requireDropped(slot);
+            requireVacant(slot);
         }
         nodes.migrating.remove(slot);
         nodes.own(slot, next);

@@ -24,6 +24,7 @@ final class Role {
     private String followed = "";
     private long followedMillis;
     private long changes;
+    private long flushedChange; // The latest change that ends with a flush.
     private boolean isLeading;
 
     Role(KnownNodes nodes, NodePorts ports, Messenger messenger) {
@@ -109,6 +110,17 @@ final class Role {
                 ready.run();
             }
         });
+    }
+
+    /** Like {@link #lead}, for a node that leaves its shard and then deletes all its keys. */
+    void leadAndFlush(Runnable flush) {
+        flushedChange = changes + 1;
+        lead(Promotion.Unelected.DETACHED, flush);
+    }
+
+    /** Returns whether the promotion of {@link #leadAndFlush} is in progress. */
+    boolean awaitsFlush() {
+        return isLeading && flushedChange == changes;
     }
 
     /** Becomes a primary in the cluster and takes over the slots of the former primary, if there is one. */

@@ -122,9 +122,23 @@ final class SlotClaims {
         if (!now.isEmpty()) {
             drop(now, () -> {
                 nodes.lost.andNot(now);
-                nodes.touch();
+                nodes.bind(); // Otherwise, after a crash, the deletion would be repeated on newly imported keys.
             });
         }
+    }
+
+    /**
+     * Blocks writes to those of this node's slots that a deletion still includes, because it would remove new keys too.
+     * A promoted replica can have such slots. Called before the topology is published.
+     */
+    void holdEmptying() {
+        BitSet deleted = (BitSet) dropping.clone();
+        deleted.or(ports.slots().lost());
+        if (role.awaitsFlush()) {
+            deleted.set(0, Topology.SLOTS);
+        }
+        deleted.and(nodes.myself().slots);
+        nodes.emptying(deleted);
     }
 
     /** Returns whether the slot's keys are scheduled for deletion. */

@@ -91,6 +91,12 @@ final class SimulatedNode implements NodePorts {
     /** Slots whose keys have come, and are not its own before it has taken them over. */
     final BitSet arriving = new BitSet();
 
+    /** Slots that the keyspace records as being imported, which only a test sets and clears. */
+    final BitSet recordedImports = new BitSet();
+
+    /** Slots that the keyspace records as lost, which only a test sets. Their deletion clears them. */
+    final BitSet recordedLosses = new BitSet();
+
     /** How long the data takes to read at a start. */
     int loadMillis;
 
@@ -506,12 +512,12 @@ final class SimulatedNode implements NodePorts {
 
             @Override
             public boolean isArriving(int slot) {
-                return false;
+                return recordedImports.get(slot) || recordedLosses.get(slot);
             }
 
             @Override
             public BitSet lost() {
-                return new BitSet();
+                return recordedLosses;
             }
 
             @Override
@@ -646,6 +652,7 @@ final class SimulatedNode implements NodePorts {
     public void drop(BitSet slots, Runnable dropped) {
         onRoleThread(world.random.nextInt(50), () -> {
             log.removeIf(write -> !isSynchronous() && slots.get(write.slot));
+            recordedLosses.andNot(slots);
             dropped.run();
         });
     }
