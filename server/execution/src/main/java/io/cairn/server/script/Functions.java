@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 final class Functions implements FunctionEngine {
     private static final Logger LOG = LoggerFactory.getLogger(Functions.class);
 
-    /** @param isComplete whether every library could be loaded */
+    /** @param isComplete false if a library could not be loaded because other scripts used the memory */
     private record State(
             long changes,
             List<FunctionLibrary> libraries,
@@ -64,7 +64,7 @@ final class Functions implements FunctionEngine {
         if (function != null || now.isComplete()) {
             return function;
         }
-        now = read(batch); // a library may have failed only because other scripts used the memory
+        now = read(batch);
         state = now;
         return now.byName().get(folded(name));
     }
@@ -111,10 +111,11 @@ final class Functions implements FunctionEngine {
         boolean isComplete = true;
         for (FunctionLibrary library : libraries) {
             textBytes += library.code().length;
-            List<Function> functions = load(library);
-            isComplete &= !functions.isEmpty();
-            for (Function function : functions) {
-                found.put(folded(function.name()), function);
+            try {
+                register(library, true).forEach(function -> found.put(folded(function.name()), function));
+            } catch (CommandException e) {
+                logFailure(library, e);
+                isComplete &= !LuaMemory.isShortage(e.reply());
             }
         }
         return new State(changes, libraries.stream().map(compiled::shared).toList(), textBytes, found, isComplete);
@@ -147,9 +148,13 @@ final class Functions implements FunctionEngine {
         try {
             return register(library, true);
         } catch (CommandException e) {
-            LOG.warn("cannot load function library name={} reason=\"{}\"", library.name(), e.reply());
+            logFailure(library, e);
             return List.of();
         }
+    }
+
+    private static void logFailure(FunctionLibrary library, CommandException failure) {
+        LOG.warn("cannot load function library name={} reason=\"{}\"", library.name(), failure.reply());
     }
 
     @Override

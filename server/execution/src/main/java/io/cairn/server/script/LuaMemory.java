@@ -18,6 +18,8 @@ final class LuaMemory {
     private static final long MAX_KIB = Math.min(1 << 20, MAX_TOTAL_KIB);
     private static final long LITTLE_KIB = MAX_KIB / 64;
     private static final long SMALL_BYTES = 64 << 20;
+    private static final String SHORTAGE =
+            "ERR script aborted because all scripts together used more than " + (MAX_TOTAL_KIB >> 10) + " MiB";
     private static final AtomicLong ALL_KIB = new AtomicLong();
 
     private long counted;
@@ -28,9 +30,12 @@ final class LuaMemory {
         if (kibibytes > MAX_KIB) {
             return "ERR a script that used more than " + (MAX_KIB >> 10) + " MiB was aborted";
         }
-        return count(kibibytes) > MAX_TOTAL_KIB && counted > 0
-                ? "ERR script aborted because all scripts together used more than " + (MAX_TOTAL_KIB >> 10) + " MiB"
-                : null;
+        return count(kibibytes) > MAX_TOTAL_KIB && counted > 0 ? SHORTAGE : null;
+    }
+
+    /** Returns whether an error reply was caused by other scripts, so that a later attempt may succeed. */
+    static boolean isShortage(String reply) {
+        return reply.contains(SHORTAGE);
     }
 
     /** Returns the usage at which an interpreter that now uses {@code bytes} is checked again. */
