@@ -198,7 +198,8 @@ final class Operator {
         requireNoStandby();
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             require(nodes.owner(slot) == null, "Slot " + slot + " is already busy");
-            requireVacant(slot);
+            // A restored node may own the slots of an interrupted import, and then keeps their keys.
+            requireNoDeletion(slot, claims.isDropping(slot));
         }
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             nodes.importing.remove(slot);
@@ -210,9 +211,9 @@ final class Operator {
         slots.stream().forEach(slot -> requireNoDeletion(slot, claims.isDropping(slot)));
     }
 
-    /** Also refuses the slots of an atomic import, whose keys are deleted if it has been interrupted. */
+    /** Also refuses a slot whose deletion may be about to begin: after an interrupted atomic import, or a reset. */
     private void requireVacant(int slot) {
-        requireNoDeletion(slot, claims.isDropping(slot) || ports.slots().isArriving(slot));
+        requireNoDeletion(slot, claims.isDropping(slot) || ports.slots().isArriving(slot) || role.awaitsFlush());
     }
 
     private static void requireNoDeletion(int slot, boolean isDeleted) {

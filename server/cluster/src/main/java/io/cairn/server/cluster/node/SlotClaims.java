@@ -106,7 +106,7 @@ final class SlotClaims {
      */
     void dropLost() {
         BitSet now = (BitSet) nodes.lost.clone();
-        if (nodes.myself().isPrimary()) {
+        if (nodes.myself().isPrimary() && !ports.isStandby()) {
             now.or(ports.slots().lost()); // A former primary may have started the deletion.
         }
         now.andNot(dropping);
@@ -121,8 +121,10 @@ final class SlotClaims {
         }
         if (!now.isEmpty()) {
             drop(now, () -> {
-                nodes.lost.andNot(now);
-                nodes.bind(); // Otherwise, after a crash, the deletion would be repeated on newly imported keys.
+                if (nodes.lost.intersects(now)) {
+                    nodes.lost.andNot(now);
+                    nodes.bind(); // Otherwise, after a crash, the deletion would be repeated on newly imported keys.
+                }
             });
         }
     }

@@ -97,6 +97,9 @@ final class SimulatedNode implements NodePorts {
     /** Slots that the keyspace records as lost, which only a test sets. Their deletion clears them. */
     final BitSet recordedLosses = new BitSet();
 
+    /** Whether its data was restored as that of a replica. */
+    boolean isStandby;
+
     /** How long the data takes to read at a start. */
     int loadMillis;
 
@@ -497,7 +500,7 @@ final class SimulatedNode implements NodePorts {
 
     @Override
     public boolean isStandby() {
-        return false;
+        return isStandby;
     }
 
     @Override

@@ -54,10 +54,39 @@ class SlotDeletionSimulationTest {
         target.recordedImports.set(SLOT);
         assertEquals(REFUSAL, SimulatedWorld.run(target, operator -> operator.importFrom(SLOT, source)));
         assertEquals(REFUSAL, SimulatedWorld.run(target, operator -> operator.assign(SLOT, target.id())));
-        assertNull(SimulatedWorld.run(target, operator -> operator.deleteSlots(slot())));
-        assertEquals(REFUSAL, SimulatedWorld.run(target, operator -> operator.addSlots(slot())));
         target.recordedImports.clear();
         assertNull(SimulatedWorld.run(target, operator -> operator.importFrom(SLOT, source)));
+    }
+
+    /** A restored node deletes nothing until it has replicas, which join only once it has its slots. */
+    @Seeded(runs = 5)
+    void anUnassignedSlotOfAnInterruptedImportCanBeAdded(long seed) {
+        SimulatedNode node = cluster(seed).nodes.get(1);
+        node.recordedImports.set(SLOT);
+        assertNull(SimulatedWorld.run(node, operator -> operator.deleteSlots(slot())));
+        assertNull(SimulatedWorld.run(node, operator -> operator.addSlots(slot())));
+    }
+
+    /** It cannot write, so the deletion would be started again and again. */
+    @Seeded(runs = 5)
+    void aNodeThatWasRestoredAsAReplicaStartsNoDeletion(long seed) {
+        SimulatedWorld world = cluster(seed);
+        SimulatedNode node = world.nodes.get(1);
+        node.isStandby = true;
+        node.recordedLosses.set(SLOT);
+        world.run(1_000, () -> {});
+        assertTrue(node.recordedLosses.get(SLOT));
+    }
+
+    @Seeded(runs = 5)
+    void aDetachedReplicaImportsNothingBeforeItsFlush(long seed) {
+        SimulatedWorld world = cluster(seed);
+        String source = world.nodes.get(0).id();
+        SimulatedNode replica = world.nodes.get(3);
+        assertNull(SimulatedWorld.run(replica, Operator::detach));
+        assertEquals(REFUSAL, SimulatedWorld.run(replica, operator -> operator.importFrom(SLOT, source)));
+        world.run(1_000, () -> {});
+        assertNull(SimulatedWorld.run(replica, operator -> operator.importFrom(SLOT, source)));
     }
 
     /** The replica has learned on the bus that the slot has returned, but its keyspace still records it as lost. */
