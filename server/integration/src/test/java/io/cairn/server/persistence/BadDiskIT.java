@@ -98,6 +98,8 @@ final class BadDiskIT {
     @Test
     void answersAnErrorWhileReadsFailAndValuesAfterwards() throws Exception {
         try (RawClient wire = connect()) {
+            // The new replication ID is flushed soon after a start, and a flush that cannot read its file stops writes.
+            Await.awaitText("pending_rows:0\r\n", () -> wire.call("INFO", "everything"));
             assertEquals("+OK\r\n", wire.call("SET", "hot", "1"));
             Path fails = disk.inject("fails", "");
             int errors = 0;
