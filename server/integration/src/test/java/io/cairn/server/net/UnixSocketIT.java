@@ -31,11 +31,23 @@ final class UnixSocketIT {
                 SocketChannel client = SocketChannel.open(UnixDomainSocketAddress.of(path))) {
             assertEquals(0, server.port());
             assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(path)));
-            client.write(bytes("SET a 1\r\nINCR a\r\nCLIENT INFO\r\n"));
-            client.shutdownOutput();
+            client.write(bytes("SET a 1\r\nINCR a\r\nCLIENT INFO\r\nQUIT\r\n"));
             String replies = readAll(client);
             assertTrue(replies.startsWith("+OK\r\n:2\r\n"), replies);
             assertTrue(replies.contains(" addr=" + path + ":0 "), replies);
+        }
+    }
+
+    /** The pipeline needs several iterations. With NIO, Netty closes a Unix socket at the end of its input. */
+    @Test
+    void aHalfClosedClientGetsAllRepliesWithEpoll() throws IOException {
+        Path path = directory.resolve("cairn.sock");
+        try (RunningServer server = RunningServer.inMemory("--io-transport", "epoll", "--unixsocket", path.toString());
+                SocketChannel client = SocketChannel.open(UnixDomainSocketAddress.of(path))) {
+            assertEquals(0, server.port());
+            client.write(bytes("PING\r\n".repeat(3000)));
+            client.shutdownOutput();
+            assertEquals(3000, readAll(client).lines().filter("+PONG"::equals).count());
         }
     }
 
