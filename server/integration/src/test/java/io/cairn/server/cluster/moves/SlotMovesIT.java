@@ -148,7 +148,9 @@ class SlotMovesIT {
         first.call("EVAL", "for i = 1, 50000 do redis.call('SET', KEYS[1] .. i, i) end", 1, "{b}");
         first.observe(new SlowDeletion());
         nodes.migrate(first, second, 0, 4000);
-        await("slot 0 is empty", () -> first.reply("CLUSTER", "COUNTKEYSINSLOT", 0).equals("0"));
+        await(
+                "slot 0 is empty",
+                () -> first.reply("CLUSTER", "COUNTKEYSINSLOT", 0).equals("0"));
 
         second.text("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 0, "NODE", first.id());
         String outcome = Cluster.awaitEndOfMigration(second);
@@ -156,8 +158,10 @@ class SlotMovesIT {
         assertEquals("0", first.reply("DBSIZE"), "the remaining keys stay hidden");
 
         first.observe(StepObserver.NONE);
-        await("the deletion has finished", () -> first.reply("CLUSTER", "SETSLOT", 0, "IMPORTING", second.id())
-                .equals("OK"));
+        await(
+                "the deletion has finished",
+                () -> first.reply("CLUSTER", "SETSLOT", 0, "IMPORTING", second.id())
+                        .equals("OK"));
         first.text("CLUSTER", "SETSLOT", 0, "STABLE");
         nodes.migrate(second, first, 0, 0);
         first.awaitReply("value", "GET", "{06S}key");
