@@ -48,6 +48,7 @@ class ManualIT {
             "monitoring.md",
             "operations.md",
             "replication.md",
+            "search.md",
             "security.md",
             "sentinel.md",
             "upgrade.md");
@@ -124,6 +125,13 @@ class ManualIT {
         examples.runPage("docs/operations.md");
         examples.runPage("docs/memory.md");
         examples.runPage("docs/disk-space.md");
+    }
+
+    /** On a busy machine, a new server can need longer for its first index than a search waits. */
+    @Test
+    void search() throws IOException {
+        examples.before("ft.create huts", () -> examples.run("redis-cli -p 6402 config set search-timeout 0"));
+        examples.runPage("docs/search.md");
     }
 
     @Test
