@@ -270,7 +270,7 @@ final class MaxDiskSizeIT {
         try (RunningServer server = RunningServer.start(options);
                 DiskCache cache = new DiskCache(server.port())) {
             assertEquals(1.05, (double) cache.settledSize(server) / LIMIT, 0.05);
-            assertEquals(1, cache.number("corrupt_files"));
+            awaitInfo(cache.client(), "corrupt_files:1\r\n");
         }
     }
 
