@@ -132,6 +132,7 @@ class CatchUpIT {
                     "the script outlasts the node timeout",
                     () -> Long.parseLong(replica.field("master_link_up_since_seconds")) > upSeconds + 3);
             primary.awaitReply("OK", "SCRIPT", "KILL");
+            assertTrue(String.valueOf(script.receive()).contains("Script killed"));
         }
         primary.text("CLIENT", "PAUSE", 3000, "ALL");
         primary.text("SET", "key", "2");
