@@ -198,7 +198,7 @@ final class Operator {
         requireNoStandby();
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
             require(nodes.owner(slot) == null, "Slot " + slot + " is already busy");
-            // A restored node may own the slots of an interrupted import, and then keeps their keys.
+            // An interrupted import is allowed here, because a restored node must be able to add its slots.
             requireNoDeletion(slot, claims.isDropping(slot));
         }
         for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
