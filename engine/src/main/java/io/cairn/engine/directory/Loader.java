@@ -197,6 +197,7 @@ public final class Loader implements EntrySink {
         if (fieldsDue != MetaRow.NO_EXPIRY) {
             batch.put(Family.EXPIRES, SystemRows.fieldsExpiry(fieldsDue, namespace, toKey), SystemRows.EMPTY);
         }
+        state.uses(MetaRow.encoding(row));
         state.loaded(toDb, toKey, due != MetaRow.NO_EXPIRY);
         wrote(row.length + toKey.length);
     }

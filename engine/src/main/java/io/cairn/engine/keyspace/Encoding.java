@@ -21,7 +21,16 @@ public enum Encoding {
     LISTPACK("listpack"),
     SKIPLIST("skiplist"),
     LISTPACKEX("listpackex"),
-    STREAM("stream");
+    STREAM("stream"),
+
+    /** A packed hash or set that has had a long element. Its elements are in the order that their rows would have. */
+    PACKED_HASHTABLE("hashtable"),
+
+    /** Like {@link #PACKED_HASHTABLE}, for a hash with an expiry time after each value. */
+    PACKED_HASHTABLE_EX("hashtable"),
+
+    /** A packed sorted set that has had a long member. */
+    PACKED_SKIPLIST("skiplist");
 
     private static final Encoding[] BY_CODE = values();
 
@@ -35,6 +44,23 @@ public enum Encoding {
     String objectEncoding(ValueType type, boolean inRows) {
         boolean hasListpack = this == QUICKLIST || (this == HASHTABLE && type == ValueType.SET);
         return (hasListpack && !inRows ? LISTPACK : this).objectEncoding;
+    }
+
+    /** Returns the encoding that a value has after it has moved to rows. */
+    public Encoding inRows() {
+        return switch (this) {
+            case PACKED_HASHTABLE, PACKED_HASHTABLE_EX -> HASHTABLE;
+            case PACKED_SKIPLIST -> SKIPLIST;
+            default -> this;
+        };
+    }
+
+    /**
+     * Returns whether the value is packed because of its total size, although it has had an element that is too long for
+     * a listpack. Each node decides by itself when such a value moves to rows, so no write may depend on its layout.
+     */
+    public boolean isPackedBySize() {
+        return this == PACKED_HASHTABLE || this == PACKED_HASHTABLE_EX || this == PACKED_SKIPLIST;
     }
 
     static Encoding of(int code) {

@@ -2,6 +2,7 @@ package io.cairn.engine.types;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.CorruptStoreException;
@@ -99,7 +100,9 @@ public final class DataTypes {
      */
     public static long check(byte[] row, RowView view) {
         DataType type = of(row);
-        MetaRow.encoding(row); // throws if it is unknown
+        Encoding encoding = MetaRow.encoding(row); // throws if it is unknown
+        CheckedRows.require(
+                !encoding.isPackedBySize() || !MetaRow.inRows(row), "a value in rows has a packed encoding");
         CheckedRows.require(type.mayBeEmpty() || type.count(row) > 0, "the collection is empty");
         if (!MetaRow.inRows(row)) {
             type.checkPacked(row);

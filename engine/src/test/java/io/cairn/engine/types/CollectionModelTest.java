@@ -1,5 +1,6 @@
 package io.cairn.engine.types;
 
+import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
@@ -19,6 +20,15 @@ public abstract class CollectionModelTest<M> {
 
     public final Map<Integer, M> models = new HashMap<>();
 
+    /** By key, the edits of a value that was packed by size, including those that were rolled back. */
+    private final Map<Integer, Integer> edits = new HashMap<>();
+
+    /** Counts an edit of a value that is packed by size. Returns whether enough of them have moved it to rows. */
+    public final boolean hasBecomeHot(Workbench bench, int number, byte[] key) {
+        byte[] row = bench.row(key);
+        return edits.merge(number, 1, Integer::sum) >= 32 && row != null && MetaRow.inRows(row);
+    }
+
     public RowStore openStore() {
         return new MemoryRowStore();
     }
@@ -36,6 +46,7 @@ public abstract class CollectionModelTest<M> {
 
     public final void changeAndCompare(Workbench bench, Random random, int steps) throws IOException {
         models.clear();
+        edits.clear();
         Map<Integer, M> committed = snapshot();
         for (int step = 0; step < steps; step++) {
             Map<Integer, M> before = snapshot();

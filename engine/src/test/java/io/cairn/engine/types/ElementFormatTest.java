@@ -60,7 +60,7 @@ class ElementFormatTest {
     @Test
     void longMemberIsAsDocumented() throws IOException {
         try (Workbench bench = bench(Limits.DEFAULT)) {
-            set(bench, "x".repeat(1030));
+            setInRows(bench, "x".repeat(1030));
             try (RowCursor rows = bench.store.cursor(Family.ROWS, new byte[0], null, ReadOptions.DISK)) {
                 rows.seekToFirst();
                 byte[] key = rows.key();
@@ -110,8 +110,15 @@ class ElementFormatTest {
     @Test
     void setInRowsIsAsDocumented() throws IOException {
         try (Workbench bench = bench(Limits.DEFAULT)) {
-            assertDocumented("meta row of a set in rows", set(bench, "7", "w".repeat(65)));
+            assertDocumented("meta row of a set in rows", setInRows(bench, "7", "w".repeat(65)));
             assertDocumentedRows(bench, Family.ROWS, "set", 2);
+        }
+    }
+
+    @Test
+    void hashPackedBySizeIsAsDocumented() throws IOException {
+        try (Workbench bench = bench(new Limits(512, 2, 512, 128, 64, -2))) {
+            assertDocumented("hash that is packed by size", hash(bench, "field", "one", "f2", ""));
         }
     }
 
@@ -125,6 +132,16 @@ class ElementFormatTest {
             hash.put(bytes(fieldsAndValues[i]), bytes(fieldsAndValues[i + 1]));
         }
         hash.store();
+        bench.commit();
+        return Objects.requireNonNull(bench.row(KEY));
+    }
+
+    private static byte[] setInRows(Workbench bench, String... members) {
+        byte[] tooLong = new byte[2048];
+        SetEdit set = Sets.edit(bench.batch, 0, KEY, set(bench, members));
+        set.add(tooLong);
+        set.remove(tooLong);
+        set.store();
         bench.commit();
         return Objects.requireNonNull(bench.row(KEY));
     }

@@ -383,6 +383,22 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         modified.modify(entry, entry.row);
     }
 
+    /**
+     * Counts a command that changes or removes elements of a collection that is packed by size. Returns whether that
+     * happens so often that the collection should move to rows.
+     */
+    public boolean countUpdate(int db, byte[] key) {
+        return !isDryRun()
+                && context.updateRates.updated(KeyHash.of(namespace(db, key), key), clock().monotonicMillis());
+    }
+
+    /** Counts a read that would need a cursor if the collection were in rows, which is a reason to keep it packed. */
+    public void countScan(int db, byte[] key, byte[] row) {
+        if (MetaRow.encoding(row).isPackedBySize() && !isDryRun()) {
+            context.updateRates.scanned(KeyHash.of(namespace(db, key), key), clock().monotonicMillis());
+        }
+    }
+
     MetaOverlay.Entry load(int db, byte[] key) {
         int namespace = namespace(db, key);
         int hash = KeyHash.of(namespace, key);

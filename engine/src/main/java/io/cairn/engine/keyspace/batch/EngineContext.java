@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class EngineContext {
     final KeyspaceLock keyspaceLock = new KeyspaceLock();
     final Stripes stripes = new Stripes();
+    final UpdateRates updateRates = new UpdateRates();
 
     /** The threads that wait for stripes. */
     final StripeQueue sleepers = new StripeQueue();

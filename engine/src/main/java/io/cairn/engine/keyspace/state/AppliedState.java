@@ -1,6 +1,7 @@
 package io.cairn.engine.keyspace.state;
 
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
@@ -41,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  * <p>In the disk store, which splits long meta rows, the layout row has format 4 instead of 2, and 5 instead of 3.
  *
  * <p>Once the rows have held a value of a module type, the layout format is higher by 4, and the code of the newest such
- * type follows it in one byte.
+ * type follows it in one byte. Once they have held a collection that is {@linkplain Encoding#isPackedBySize packed by
+ * size}, it is higher by 8.
  *
  * <p><i>Guarded by the commit lock; {@link #offset}, {@link #keys} and {@link #expires} may be read by any thread.</i>
  */
@@ -73,6 +75,9 @@ public final class AppliedState {
     /** Added to any of these formats once the rows may hold a module type. */
     private static final byte MODULE_FORMATS = 4;
 
+    /** Added to any of these formats once the rows may hold a collection that is packed by size. */
+    private static final byte PACKED_BY_SIZE_FORMATS = 8;
+
     private static final int ID_BYTES = 40;
 
     private volatile WalIdentity identity;
@@ -88,6 +93,7 @@ public final class AppliedState {
     private final @Nullable CountRows rows; // null if the applied row holds the counts
     private boolean layoutChanged = true;
     private boolean hasSplitRows;
+    private boolean hasPackedBySize;
     private volatile ValueType newestType = ValueType.BASELINE;
     private boolean hasAllCounts = true; // only a salvage does without some
 
@@ -131,6 +137,7 @@ public final class AppliedState {
         state.versions = versions;
         state.imports = imports;
         state.hasSplitRows = hasSplitRows;
+        state.hasPackedBySize = hasPackedBySize;
         state.newestType = newestType;
         for (int slot = 0; slot < keysOf.length; slot++) {
             state.count(slot, keysOf[slot], expiresOf[slot]);
@@ -163,6 +170,18 @@ public final class AppliedState {
     public void uses(ValueType type) {
         if (type.isNewerThan(newestType)) {
             newestType = type;
+            layoutChanged = true;
+        }
+    }
+
+    /** Records that the rows are about to hold an encoding, so that no release without that encoding opens them. */
+    public void uses(Encoding encoding) {
+        usesPackedBySize(encoding.isPackedBySize());
+    }
+
+    private void usesPackedBySize(boolean uses) {
+        if (uses && !hasPackedBySize) {
+            hasPackedBySize = true;
             layoutChanged = true;
         }
     }
@@ -330,6 +349,7 @@ public final class AppliedState {
         }
         part.imports().arriving().forEach(this::loading);
         uses(part.newestType());
+        usesPackedBySize(part.hasPackedBySize);
         versions = Math.max(versions, lastVersion);
     }
 
@@ -458,8 +478,8 @@ public final class AppliedState {
         int[] all = namespaces;
         byte[] moves = imports.encode();
         byte[] format = newestType == ValueType.BASELINE
-                ? new byte[] {layoutFormat(hasSlots, hasSplitRows, false)}
-                : new byte[] {layoutFormat(hasSlots, hasSplitRows, true), (byte) newestType.code()};
+                ? new byte[] {layoutFormat(hasSlots, hasSplitRows, false, hasPackedBySize)}
+                : new byte[] {layoutFormat(hasSlots, hasSplitRows, true, hasPackedBySize), (byte) newestType.code()};
         ByteBuffer row = ByteBuffer.allocate(format.length
                 + ID_BYTES
                 + 1
@@ -520,10 +540,11 @@ public final class AppliedState {
     }
 
     private static AppliedState decodeLayout(ByteBuffer row, int databases) {
-        boolean hasModules = row.get(0) > layoutFormat(true, true, false);
-        boolean hasSplitRows = row.get(0) > layoutFormat(true, false, hasModules);
-        boolean hasSlots = row.get(0) == layoutFormat(true, hasSplitRows, hasModules);
-        requireFormat(row, "layout", layoutFormat(hasSlots, hasSplitRows, hasModules));
+        boolean hasPackedBySize = row.get(0) > layoutFormat(true, true, true, false);
+        boolean hasModules = row.get(0) > layoutFormat(true, true, false, hasPackedBySize);
+        boolean hasSplitRows = row.get(0) > layoutFormat(true, false, hasModules, hasPackedBySize);
+        boolean hasSlots = row.get(0) == layoutFormat(true, hasSplitRows, hasModules, hasPackedBySize);
+        requireFormat(row, "layout", layoutFormat(hasSlots, hasSplitRows, hasModules, hasPackedBySize));
         int newestCode = hasModules ? row.get() & 0xFF : ValueType.BASELINE.code();
         if (newestCode > ValueType.NEWEST.code()) {
             throw new StorageException("the rows hold values of type " + newestCode
@@ -556,14 +577,17 @@ public final class AppliedState {
         state.imports = SlotImports.decode(row);
         state.layoutChanged = grown;
         state.hasSplitRows = hasSplitRows;
+        state.hasPackedBySize = hasPackedBySize;
         state.newestType = ValueType.of(newestCode);
         return state;
     }
 
-    private static byte layoutFormat(boolean hasSlots, boolean hasSplitRows, boolean hasModules) {
+    private static byte layoutFormat(
+            boolean hasSlots, boolean hasSplitRows, boolean hasModules, boolean hasPackedBySize) {
         return (byte) ((hasSlots ? SLOTS_FORMAT : LAYOUT_FORMAT)
                 + (hasSplitRows ? SPLIT_FORMATS : 0)
-                + (hasModules ? MODULE_FORMATS : 0));
+                + (hasModules ? MODULE_FORMATS : 0)
+                + (hasPackedBySize ? PACKED_BY_SIZE_FORMATS : 0));
     }
 
     private static String id(ByteBuffer row) {

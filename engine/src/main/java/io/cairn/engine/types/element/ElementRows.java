@@ -40,6 +40,9 @@ public final class ElementRows {
      */
     public static final int PACKED_BYTES_MAX = 4096;
 
+    /** The same limit for a collection that is {@linkplain Encoding#isPackedBySize packed by size}. */
+    public static final int PACKED_BY_SIZE_BYTES_MAX = 2048;
+
     /** The empty row value. */
     public static final byte[] NOTHING = new byte[0];
 
@@ -51,6 +54,11 @@ public final class ElementRows {
     private static final int COUNT_AT = 8;
 
     private ElementRows() {}
+
+    /** Returns the largest payload that stays packed in an encoding. */
+    public static int packedBytesMax(Encoding encoding) {
+        return encoding.isPackedBySize() ? PACKED_BY_SIZE_BYTES_MAX : PACKED_BYTES_MAX;
+    }
 
     /** The meta row of a collection in rows. */
     public static byte[] meta(ValueType type, Encoding encoding, long expireAtMillis, long version, long count) {

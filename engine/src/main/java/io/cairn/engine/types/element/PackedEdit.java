@@ -1,5 +1,8 @@
 package io.cairn.engine.types.element;
 
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Encoding;
+import io.cairn.engine.keyspace.MetaRow;
 import java.util.Arrays;
 
 /**
@@ -93,12 +96,16 @@ public final class PackedEdit {
 
     /** Removes the member, or field and value, at {@code at}. */
     public void remove(int at) {
+        close(at, entryEnd(at) - at);
+        count--;
+    }
+
+    private int entryEnd(int at) {
         int end = at;
         for (int i = 0; i < stride; i++) {
             end = endOf(end);
         }
-        close(at, end - at);
-        count--;
+        return end;
     }
 
     /** Bytes of the payload. */
@@ -106,8 +113,46 @@ public final class PackedEdit {
         return Packed.varintBytes(count) + size;
     }
 
+    /** Returns the meta row. */
+    public byte[] row(ValueType type, Encoding encoding, long expireAtMillis) {
+        byte[] row = MetaRow.allocate(type, encoding, false, expireAtMillis, payloadBytes());
+        if (encoding.isPackedBySize()) {
+            writeInRowOrder(row);
+        } else {
+            writeTo(row);
+        }
+        return row;
+    }
+
+    /** Like {@link #writeTo}, in the order of {@link ElementRows}, so that replies and DUMP are the same in rows. */
+    private void writeInRowOrder(byte[] row) {
+        long[] entries = new long[count]; // the hash of each member, and its position
+        for (int i = 0, at = 0; i < count; i++, at = entryEnd(at)) {
+            long entry = (long) MemberHash.of(bytes, contentStart(at), endOf(at)) << Integer.SIZE | at;
+            int place = i; // an insertion sort, because only the new entries are out of order
+            for (; place > 0 && precedes(entry, entries[place - 1]); place--) {
+                entries[place] = entries[place - 1];
+            }
+            entries[place] = entry;
+        }
+        int to = Packed.putVarint(row, row.length - payloadBytes(), count);
+        for (long entry : entries) {
+            int at = (int) entry;
+            int length = entryEnd(at) - at;
+            System.arraycopy(bytes, at, row, to, length);
+            to += length;
+        }
+    }
+
+    private boolean precedes(long entry, long other) {
+        if (entry >>> Integer.SIZE != other >>> Integer.SIZE) {
+            return Long.compareUnsigned(entry, other) < 0;
+        }
+        return Arrays.compareUnsigned(LongMemberKey.name(copy((int) entry)), LongMemberKey.name(copy((int) other))) < 0;
+    }
+
     /** Writes the payload to the end of {@code row}. */
-    public void writeTo(byte[] row) {
+    private void writeTo(byte[] row) {
         int at = Packed.putVarint(row, row.length - payloadBytes(), count);
         System.arraycopy(bytes, 0, row, at, size);
     }

@@ -8,7 +8,8 @@ import io.cairn.engine.keyspace.MetaRow;
  * The layout of a packed hash that has, or once had, expiring fields. Each field and value is followed by a third
  * element that is either the eight-byte expiry time or empty.
  *
- * <p>The encoding is {@code listpackex}, and stays so after the last expiring field is removed.
+ * <p>The encoding is {@link Encoding#LISTPACKEX} or {@link Encoding#PACKED_HASHTABLE_EX}, and the layout stays after the
+ * last expiring field is removed.
  *
  * <p><i>Immutable.</i>
  */
@@ -20,7 +21,12 @@ public final class PackedFields {
 
     /** Returns whether a packed hash has this layout. */
     public static boolean is(byte[] row) {
-        return MetaRow.encoding(row) == Encoding.LISTPACKEX;
+        return is(MetaRow.encoding(row));
+    }
+
+    /** Returns whether a packed hash of that encoding has this layout. */
+    public static boolean is(Encoding encoding) {
+        return encoding == Encoding.LISTPACKEX || encoding == Encoding.PACKED_HASHTABLE_EX;
     }
 
     /** Decodes the reader's current element as an expiry time. */
@@ -61,12 +67,10 @@ public final class PackedFields {
         return first;
     }
 
-    /** The meta row. */
-    public static byte[] row(PackedEdit fields, long expireAtMillis) {
-        byte[] row =
-                MetaRow.allocate(ValueType.HASH, Encoding.LISTPACKEX, false, expireAtMillis, fields.payloadBytes());
-        fields.writeTo(row);
-        long first = first(fields);
+    /** Returns the meta row of a packed hash, with or without this layout. */
+    public static byte[] row(PackedEdit fields, Encoding encoding, long expireAtMillis) {
+        byte[] row = fields.row(ValueType.HASH, encoding, expireAtMillis);
+        long first = is(encoding) ? first(fields) : FieldTimes.NEVER;
         return first == FieldTimes.NEVER ? row : MetaRow.withFieldsExpiry(row, first);
     }
 }

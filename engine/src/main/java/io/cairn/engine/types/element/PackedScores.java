@@ -17,7 +17,8 @@ import java.util.Arrays;
  *   member := score length bytes             score: 8 bytes, bits of the double, big endian; length: varint
  * </pre>
  *
- * <p>Members are ordered by (score, bytes). Negative zero is stored as zero, as in Redis's listpack encoding.
+ * <p>Members are ordered by (score, bytes). As in Redis, a skiplist keeps the sign of negative zero and a listpack does
+ * not; see {@link #stored}.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -139,27 +140,34 @@ public final class PackedScores {
         return range.isAtOrBelowMax(bytes, memberStart(index), starts[index + 1]);
     }
 
-    /** Normalizes a score as the packed encoding stores it: negative zero becomes zero. */
+    /** Normalizes a score as a listpack stores it: negative zero becomes zero. */
     public static double stored(double score) {
         return score == 0 ? 0 : score;
     }
 
+    /** Applies {@link #stored} to all scores. */
+    public void normalizeScores() {
+        ensureCapacity(0);
+        for (int i = 0; i < count; i++) {
+            LONG.set(bytes, starts[i], Double.doubleToRawLongBits(stored(score(i))));
+        }
+    }
+
     /** Returns whether the member fits. Otherwise the set must move to rows. */
-    public boolean hasSpaceFor(byte[] member) {
-        int body = starts[count] - starts[0] + SCORE_BYTES + Packed.elementBytes(member);
-        return Packed.varintBytes(count + 1) + body <= ElementRows.PACKED_BYTES_MAX;
+    public boolean hasSpaceFor(byte[] member, Encoding encoding) {
+        long body = (long) starts[count] - starts[0] + SCORE_BYTES + Packed.elementBytes(member);
+        return Packed.varintBytes(count + 1) + body <= ElementRows.packedBytesMax(encoding);
     }
 
     /** Adds a member that is not yet in it. */
     public void insert(byte[] member, double score) {
-        double stored = stored(score);
-        int index = place(member, stored);
+        int index = place(member, score);
         int size = SCORE_BYTES + Packed.elementBytes(member);
         ensureCapacity(size);
         int start = starts[index];
         int end = starts[count];
         System.arraycopy(bytes, start, bytes, start + size, end - start);
-        LONG.set(bytes, start, Double.doubleToRawLongBits(stored));
+        LONG.set(bytes, start, Double.doubleToRawLongBits(score));
         Packed.putElement(bytes, start + SCORE_BYTES, member);
         for (int i = count; i >= index; i--) {
             starts[i + 1] = starts[i] + size;
@@ -179,10 +187,10 @@ public final class PackedScores {
     }
 
     /** The meta row. */
-    public byte[] row(long expireAtMillis) {
+    public byte[] row(Encoding encoding, long expireAtMillis) {
         int body = starts[count] - starts[0];
-        byte[] row = MetaRow.allocate(
-                ValueType.ZSET, Encoding.LISTPACK, false, expireAtMillis, Packed.varintBytes(count) + body);
+        byte[] row =
+                MetaRow.allocate(ValueType.ZSET, encoding, false, expireAtMillis, Packed.varintBytes(count) + body);
         int at = Packed.putVarint(row, MetaRow.payloadStart(row), count);
         System.arraycopy(bytes, starts[0], row, at, body);
         return row;

@@ -1,6 +1,5 @@
 package io.cairn.engine.types.hash;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
@@ -17,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A hash that a command is modifying. Changes accumulate until {@link #store()} adds them to the batch.
  *
- * <p>A hash that exceeds a threshold changes its encoding and moves to rows immediately. Expired fields remain visible
- * here until they are removed.
+ * <p>A hash that exceeds a threshold changes its encoding immediately. Expired fields remain visible here
+ * until they are removed.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -36,7 +35,9 @@ public final class HashEdit {
     private long version;
     private long count;
     private FieldOrder order = new FieldOrder();
+    private final long initialCount;
     private boolean modified;
+    private boolean updated; // an existing value or expiry time was replaced or removed
     private boolean metaChanged;
     private long firstMillis;
     private boolean timesChanged;
@@ -58,11 +59,12 @@ public final class HashEdit {
         } else {
             packed = new PackedEdit(isTimed() ? PackedFields.STRIDE : 2, row, MetaRow.payloadStart(row));
         }
+        initialCount = count();
     }
 
     /** Returns whether each packed field is followed by an expiry time. */
     private boolean isTimed() {
-        return encoding == Encoding.LISTPACKEX;
+        return PackedFields.is(encoding);
     }
 
     /** Returns whether fields in rows may have expiry times. */
@@ -101,17 +103,26 @@ public final class HashEdit {
     private boolean put(byte[] field, byte[] value, boolean keepsTime) {
         modified = true;
         if (Math.max(field.length, value.length) > limits.hashMaxListpackValue()) {
-            outgrow();
+            if (packed != null && (long) field.length + value.length < ElementRows.PACKED_BY_SIZE_BYTES_MAX) {
+                encoding = Hashes.withLongElement(encoding);
+            } else {
+                outgrow();
+            }
         }
         PackedEdit small = packed;
         boolean isNew = small == null ? putRow(field, value) : putPacked(small, field, value);
+        updated |= !isNew;
         if (!isNew && !keepsTime) {
             forgetTime(field);
         }
-        if (count() > limits.hashMaxListpackEntries()) {
+        if (count() > limits.hashMaxListpackEntries() || (encoding.isPackedBySize() && isTooLarge())) {
             outgrow();
         }
         return isNew;
+    }
+
+    private boolean isTooLarge() {
+        return packed != null && packed.payloadBytes() > ElementRows.packedBytesMax(encoding);
     }
 
     private boolean putPacked(PackedEdit small, byte[] field, byte[] value) {
@@ -128,7 +139,7 @@ public final class HashEdit {
         return at < 0;
     }
 
-    /** Converts to the hashtable encoding after a threshold of {@link Limits} is exceeded. */
+    /** Converts to the hashtable encoding in rows. */
     private void outgrow() {
         if (encoding != Encoding.HASHTABLE) {
             moveToRows();
@@ -161,6 +172,7 @@ public final class HashEdit {
                 return false;
             }
             small.remove(at);
+            updated = true;
         } else {
             byte[] rowKey = ElementRows.key(version, field);
             if (batch.rows().get(Family.ROWS, rowKey) == null) {
@@ -225,8 +237,9 @@ public final class HashEdit {
             if (!isTimed()) {
                 small = PackedFields.from(small);
                 packed = small;
-                encoding = Encoding.LISTPACKEX;
+                encoding = Hashes.withExpiry(encoding);
             }
+            updated |= before != NEVER;
             int at = small.find(field);
             small.replace(small.valueOf(small.valueOf(at)), PackedFields.element(dueMillis));
         }
@@ -294,18 +307,24 @@ public final class HashEdit {
         if (!modified) {
             return;
         }
-        PackedEdit small = packed;
-        if (small != null && small.payloadBytes() > ElementRows.PACKED_BYTES_MAX) {
+        if (encoding.isPackedBySize() && (isTooLarge() || (isUpdate() && batch.countUpdate(db, key)))) {
+            outgrow();
+        } else if (isTooLarge()) {
             moveToRows();
-            small = null;
         }
+        PackedEdit small = packed;
         if (count() == 0) {
             batch.set(db, key, null);
         } else if (small != null) {
-            batch.set(db, key, isTimed() ? PackedFields.row(small, expireAtMillis) : packedRow(small, expireAtMillis));
+            batch.set(db, key, PackedFields.row(small, encoding, expireAtMillis));
         } else {
             storeRows();
         }
+    }
+
+    /** Returns whether this edit has changed existing fields, and has neither extended nor emptied the hash. */
+    private boolean isUpdate() {
+        return updated && count() > 0 && count() <= initialCount;
     }
 
     private void storeRows() {
@@ -317,11 +336,5 @@ public final class HashEdit {
         } else {
             batch.touch(db, key);
         }
-    }
-
-    static byte[] packedRow(PackedEdit fields, long expireAtMillis) {
-        byte[] row = MetaRow.allocate(ValueType.HASH, Encoding.LISTPACK, false, expireAtMillis, fields.payloadBytes());
-        fields.writeTo(row);
-        return row;
     }
 }

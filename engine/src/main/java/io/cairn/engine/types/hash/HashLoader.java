@@ -50,9 +50,14 @@ final class HashLoader implements CollectionLoader {
     @Override
     public void timedPair(byte[] field, byte[] value, long fieldExpireAtMillis) {
         count++;
-        if (Math.max(field.length, value.length) > limits.hashMaxListpackValue()
-                || count > limits.hashMaxListpackEntries()) {
+        if (count > limits.hashMaxListpackEntries()) {
             outgrow();
+        } else if (Math.max(field.length, value.length) > limits.hashMaxListpackValue()) {
+            if (packed != null && (long) field.length + value.length < ElementRows.PACKED_BY_SIZE_BYTES_MAX) {
+                encoding = Hashes.withLongElement(encoding);
+            } else {
+                outgrow();
+            }
         }
         if (fieldExpireAtMillis != FieldTimes.NEVER) {
             takeTime(fieldExpireAtMillis);
@@ -64,21 +69,24 @@ final class HashLoader implements CollectionLoader {
         }
         small.append(field);
         small.appendValue(value);
-        if (encoding == Encoding.LISTPACKEX) {
+        if (PackedFields.is(encoding)) {
             small.appendValue(PackedFields.element(fieldExpireAtMillis));
         }
-        if (small.payloadBytes() > ElementRows.PACKED_BYTES_MAX) {
-            moveToRows(small);
+        if (small.payloadBytes() > ElementRows.packedBytesMax(encoding)) {
+            if (encoding.isPackedBySize()) {
+                outgrow();
+            } else {
+                moveToRows(small);
+            }
         }
     }
 
     private void takeTime(long dueMillis) {
         firstMillis = firstMillis == FieldTimes.NEVER ? dueMillis : Math.min(firstMillis, dueMillis);
-        if (encoding == Encoding.LISTPACK) {
-            PackedEdit small = packed;
-            packed = small == null ? null : PackedFields.from(small);
-            encoding = Encoding.LISTPACKEX;
+        if (packed != null && !PackedFields.is(encoding)) {
+            packed = PackedFields.from(packed);
         }
+        encoding = Hashes.withExpiry(encoding);
     }
 
     private void putRow(byte[] field, byte[] value, long dueMillis) {
@@ -91,7 +99,7 @@ final class HashLoader implements CollectionLoader {
         }
     }
 
-    /** Converts to the hashtable encoding after a threshold of {@link Limits} is exceeded. */
+    /** Converts to the hashtable encoding in rows. */
     private void outgrow() {
         PackedEdit small = packed;
         if (small != null) {
@@ -108,7 +116,7 @@ final class HashLoader implements CollectionLoader {
             byte[] field = all.copy();
             all.next();
             byte[] value = all.copy();
-            boolean timed = encoding == Encoding.LISTPACKEX && all.next();
+            boolean timed = PackedFields.is(encoding) && all.next();
             putRow(field, value, timed ? PackedFields.time(all) : FieldTimes.NEVER);
         }
         packed = null;
@@ -121,9 +129,7 @@ final class HashLoader implements CollectionLoader {
         }
         PackedEdit small = packed;
         if (small != null) {
-            return encoding == Encoding.LISTPACKEX
-                    ? PackedFields.row(small, expireAtMillis)
-                    : HashEdit.packedRow(small, expireAtMillis);
+            return PackedFields.row(small, encoding, expireAtMillis);
         }
         byte[] row = order.meta(encoding, expireAtMillis, version, count);
         return firstMillis == FieldTimes.NEVER ? row : MetaRow.withFieldsExpiry(row, firstMillis);

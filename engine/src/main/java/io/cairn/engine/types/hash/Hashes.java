@@ -1,5 +1,6 @@
 package io.cairn.engine.types.hash;
 
+import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
@@ -19,11 +20,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Operations on hashes. A hash is packed into its meta row up to {@link ElementRows#PACKED_BYTES_MAX} bytes, and has
- * one row per field beyond that.
+ * Operations on hashes. A hash is packed into its meta row up to {@link ElementRows#packedBytesMax} bytes and
+ * {@link Limits#hashMaxListpackEntries} fields, and has one row per field beyond that. A {@code hashtable} also moves to
+ * rows if it is {@linkplain CommandBatch#countUpdate updated very often}.
  *
- * <p>The reported encoding depends only on the thresholds of {@link Limits}: {@code listpack} up to them (packed, or in
- * rows because of its size) and {@code hashtable} (always in rows) beyond them. Neither conversion is ever reversed.
+ * <p>The reported encoding depends only on the thresholds of {@link Limits}: {@code listpack} up to them and
+ * {@code hashtable} beyond them, in either layout. Neither conversion is ever reversed.
  * A {@code listpack} keeps its insertion order, also in rows ({@link FieldOrder}). Reads take the meta row returned by
  * {@link CommandBatch#read}, and changes go through a {@link HashEdit}.
  *
@@ -145,7 +147,7 @@ public final class Hashes {
     }
 
     /**
-     * Visits at least {@code count} fields, or all fields of a hash that keeps its insertion order.
+     * Visits at least {@code count} fields, or all fields of a hash that is packed or keeps its insertion order.
      *
      * @param cursor 0, or the result of the previous call
      * @return the cursor at which to resume, or 0 at the end
@@ -208,6 +210,20 @@ public final class Hashes {
             }
         }
         return due;
+    }
+
+    /** Returns the encoding of a hash after a field has got an expiry time. */
+    static Encoding withExpiry(Encoding encoding) {
+        return switch (encoding) {
+            case LISTPACK -> Encoding.LISTPACKEX;
+            case PACKED_HASHTABLE -> Encoding.PACKED_HASHTABLE_EX;
+            default -> encoding;
+        };
+    }
+
+    /** Returns the encoding of a packed hash after it has got a field or value that is too long for a listpack. */
+    static Encoding withLongElement(Encoding encoding) {
+        return PackedFields.is(encoding) ? Encoding.PACKED_HASHTABLE_EX : Encoding.PACKED_HASHTABLE;
     }
 
     /** Starts modifying a hash, given the meta row from {@link CommandBatch#write} or null for a new hash. */

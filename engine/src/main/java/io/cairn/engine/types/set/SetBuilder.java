@@ -92,11 +92,13 @@ final class SetBuilder {
 
     private void addText(byte[] member) {
         PackedEdit small = packed;
-        if (small != null && Sets.fitsPacked(small, member)) {
-            small.append(member);
-            return;
-        }
         if (small != null) {
+            encoding = Sets.withMember(encoding, member);
+            if (Sets.fitsPacked(small, encoding, member)) {
+                small.append(member);
+                return;
+            }
+            encoding = encoding.inRows();
             version = versions.getAsLong();
             Packed all = small.reader();
             while (all.next()) {
@@ -123,6 +125,6 @@ final class SetBuilder {
         PackedEdit small = packed;
         return small == null
                 ? ElementRows.meta(ValueType.SET, encoding, expireAtMillis, version, count)
-                : Sets.packedRow(small, expireAtMillis);
+                : small.row(ValueType.SET, encoding, expireAtMillis);
     }
 }

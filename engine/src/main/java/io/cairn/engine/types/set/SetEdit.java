@@ -36,6 +36,7 @@ public final class SetEdit {
     private long version;
     private long count;
     private boolean modified;
+    private boolean updated; // a packed member was removed
 
     SetEdit(CommandBatch batch, int db, byte[] key, byte @Nullable [] row) {
         this.batch = batch;
@@ -152,16 +153,22 @@ public final class SetEdit {
 
     /** Adds an absent member to the packed members, moving them to rows if it does not fit. */
     private void addPacked(PackedEdit small, byte[] member) {
-        if (Sets.fitsPacked(small, member)) {
+        encoding = Sets.withMember(encoding, member);
+        if (Sets.fitsPacked(small, encoding, member)) {
             small.append(member);
-            return;
+        } else {
+            moveToRows(small);
+            putRow(member);
         }
+    }
+
+    private void moveToRows(PackedEdit small) {
+        encoding = encoding.inRows();
         version = batch.rows().newVersionOfElements();
         Packed all = small.reader();
         while (all.next()) {
             putRow(all.copy());
         }
-        putRow(member);
         packed = null;
     }
 
@@ -185,6 +192,7 @@ public final class SetEdit {
             removed = at >= 0;
             if (removed) {
                 small.remove(at);
+                updated = true;
             }
         } else {
             byte[] rowKey = ElementRows.key(version, member);
@@ -226,6 +234,9 @@ public final class SetEdit {
         if (!modified) {
             return;
         }
+        if (packed != null && encoding.isPackedBySize() && updated && count > 0 && batch.countUpdate(db, key)) {
+            moveToRows(packed);
+        }
         long[] values = integers;
         PackedEdit small = packed;
         if (count == 0) {
@@ -233,7 +244,7 @@ public final class SetEdit {
         } else if (values != null) {
             batch.set(db, key, Integers.row(expireAtMillis, values, (int) count));
         } else if (small != null) {
-            batch.set(db, key, Sets.packedRow(small, expireAtMillis));
+            batch.set(db, key, small.row(ValueType.SET, encoding, expireAtMillis));
         } else {
             batch.set(db, key, ElementRows.meta(ValueType.SET, encoding, expireAtMillis, version, count));
         }

@@ -1,6 +1,5 @@
 package io.cairn.engine.types.set;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
@@ -21,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Only integers, up to {@link #PACKED_INTEGERS_MAX} of them: {@link Integers} in the meta row.
- *   <li>Up to {@link #PACKED_MEMBERS_MAX} members of up to {@link #PACKED_MEMBER_BYTES_MAX} bytes each and
- *       {@link ElementRows#PACKED_BYTES_MAX} in total: {@link Packed} in the meta row, in insertion order.
+ *   <li>Up to {@link #PACKED_MEMBERS_MAX} members and {@link ElementRows#packedBytesMax} bytes: {@link Packed} in the
+ *       meta row. They are in insertion order until one exceeds {@link #LISTPACK_MEMBER_BYTES_MAX} bytes. From then on,
+ *       the set also moves to rows if it is {@linkplain CommandBatch#countUpdate updated very often}.
  *   <li>Anything else: one row per member.
  * </ul>
  *
@@ -43,8 +43,8 @@ public final class Sets {
     /** The most integers that a set keeps in its meta row, for a payload of at most 4 KiB. */
     static final int PACKED_INTEGERS_MAX = 512;
 
-    /** The longest member, in bytes, that a set of strings keeps in its meta row. */
-    static final int PACKED_MEMBER_BYTES_MAX = 64;
+    /** The longest member, in bytes, of a set that is reported as a listpack. */
+    static final int LISTPACK_MEMBER_BYTES_MAX = 64;
 
     private Sets() {}
 
@@ -132,16 +132,14 @@ public final class Sets {
         return MetaRow.encoding(row) == Encoding.INTSET;
     }
 
-    /** Returns whether a set of strings may stay packed after adding a member. */
-    static boolean fitsPacked(PackedEdit members, byte[] another) {
-        return members.count() < PACKED_MEMBERS_MAX
-                && another.length <= PACKED_MEMBER_BYTES_MAX
-                && members.payloadBytes() + Packed.elementBytes(another) < ElementRows.PACKED_BYTES_MAX;
+    /** Returns the encoding of a packed set of strings after adding a member. */
+    static Encoding withMember(Encoding encoding, byte[] member) {
+        return member.length > LISTPACK_MEMBER_BYTES_MAX ? Encoding.PACKED_HASHTABLE : encoding;
     }
 
-    static byte[] packedRow(PackedEdit members, long expireAtMillis) {
-        byte[] row = MetaRow.allocate(ValueType.SET, Encoding.HASHTABLE, false, expireAtMillis, members.payloadBytes());
-        members.writeTo(row);
-        return row;
+    /** Returns whether a set of strings may stay packed after adding a member, which gives it that encoding. */
+    static boolean fitsPacked(PackedEdit members, Encoding encoding, byte[] another) {
+        return members.count() < PACKED_MEMBERS_MAX
+                && Packed.elementBytes(another) < ElementRows.packedBytesMax(encoding) - members.payloadBytes();
     }
 }

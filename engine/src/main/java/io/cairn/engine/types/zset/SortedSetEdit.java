@@ -66,6 +66,7 @@ public final class SortedSetEdit {
             counted = SortedSetMeta.isCounted(row);
             ends = new SortedSetMeta(row);
         } else {
+            listpack = MetaRow.encoding(row) == Encoding.LISTPACK;
             packed = new PackedScores(row);
         }
     }
@@ -91,7 +92,7 @@ public final class SortedSetEdit {
             listpack = false;
             converted = row != null;
             PackedScores small = packed;
-            if (small != null) {
+            if (small != null && members > batch.limits().zsetMaxListpackEntries()) {
                 moveToRows(small);
             }
         }
@@ -131,8 +132,8 @@ public final class SortedSetEdit {
         changed = true;
         listpack = listpack && isListpack(batch.limits(), size() + 1, member.length);
         PackedScores small = packed;
-        if (small != null && listpack && small.hasSpaceFor(member)) {
-            small.insert(member, score);
+        if (small != null && fitsPacked(batch.limits(), small, listpack, member)) {
+            small.insert(member, stored(score));
             return;
         }
         if (small != null) {
@@ -149,7 +150,7 @@ public final class SortedSetEdit {
         PackedScores small = packed;
         if (small != null) {
             small.removeAt(small.find(member));
-            small.insert(member, score);
+            small.insert(member, stored(score));
             return;
         }
         cache().front = null;
@@ -229,11 +230,14 @@ public final class SortedSetEdit {
         if (!changed && !converted) {
             return;
         }
+        if (packed != null && !listpack && isUpdate() && batch.countUpdate(db, key)) {
+            moveToRows(packed);
+        }
         PackedScores small = packed;
         if (size() == 0) {
             batch.set(db, key, null);
         } else if (small != null) {
-            batch.set(db, key, small.row(expireAtMillis));
+            batch.set(db, key, small.row(packedEncoding(listpack), expireAtMillis));
         } else {
             updateIndex();
             Scored known = end;
@@ -255,6 +259,11 @@ public final class SortedSetEdit {
                 batch.amend(db, key, ends.row(encoding(), expireAtMillis, count, counted));
             }
         }
+    }
+
+    /** Returns whether this edit has neither extended nor emptied the set. */
+    private boolean isUpdate() {
+        return row != null && size() > 0 && size() <= SortedSets.size(row);
     }
 
     /** Updates the rank index, or builds it if that costs no more than the insertions already made. */
@@ -288,6 +297,20 @@ public final class SortedSetEdit {
         return listpack ? Encoding.LISTPACK : Encoding.SKIPLIST;
     }
 
+    static Encoding packedEncoding(boolean listpack) {
+        return listpack ? Encoding.LISTPACK : Encoding.PACKED_SKIPLIST;
+    }
+
+    /** Returns whether a set may stay packed after adding a member. */
+    static boolean fitsPacked(Limits limits, PackedScores members, boolean listpack, byte[] another) {
+        return members.count() < limits.zsetMaxListpackEntries()
+                && members.hasSpaceFor(another, packedEncoding(listpack));
+    }
+
+    private double stored(double score) {
+        return listpack ? PackedScores.stored(score) : score;
+    }
+
     /**
      * Returns whether Redis would keep a set of {@code count} members as a listpack after adding one of
      * {@code memberBytes} bytes.
@@ -309,7 +332,7 @@ public final class SortedSetEdit {
 
     /** Writes a member's two rows. The SCORES row is always new, since a member has only one score. */
     private void putRows(byte[] member, double given, boolean isNew) {
-        double score = listpack ? PackedScores.stored(given) : given;
+        double score = stored(given);
         byte[] rowKey = rowKey(member);
         byte[] value = LongMemberKey.value(member, ScoreRows.value(score));
         if (isNew) {

@@ -9,13 +9,10 @@ import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.LongMemberKey;
 import io.cairn.engine.types.element.PackedScores;
 import io.cairn.engine.types.element.Scored;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.function.DoubleConsumer;
 import java.util.function.LongSupplier;
 
@@ -37,9 +34,6 @@ final class SortedSetLoader implements CollectionLoader {
     private final LongSupplier versions;
     private final PackedScores packed = new PackedScores();
     private final Order order = new Order();
-
-    /** The packed members whose score is negative zero, which the packed form stores as zero. */
-    private final Set<ByteBuffer> negativeZeroes = new HashSet<>();
 
     /**
      * The deferred writes of members with negative zero. The sign is kept only if the set outgrows a listpack, and a
@@ -72,17 +66,14 @@ final class SortedSetLoader implements CollectionLoader {
         labels = new LoadedLabels(version);
         for (; packed.count() > 0; packed.removeAt(packed.count() - 1)) {
             Scored scored = packed.at(packed.count() - 1);
-            put(scored.member(), negativeZeroes.contains(ByteBuffer.wrap(scored.member())) ? -0.0 : scored.score());
+            put(scored.member(), scored.score());
         }
     }
 
     @Override
     public void scored(byte[] member, double score) {
         listpack = listpack && SortedSetEdit.isListpack(limits, count + packed.count() + 1, member.length);
-        if (!inRows && listpack && packed.hasSpaceFor(member)) {
-            if (ScoreRows.isNegativeZero(score)) {
-                negativeZeroes.add(ByteBuffer.wrap(member));
-            }
+        if (!inRows && SortedSetEdit.fitsPacked(limits, packed, listpack, member)) {
             packed.insert(member, score);
             return;
         }
@@ -114,7 +105,10 @@ final class SortedSetLoader implements CollectionLoader {
     @Override
     public byte[] row() {
         if (!inRows) {
-            return packed.row(expireAtMillis);
+            if (listpack) {
+                packed.normalizeScores();
+            }
+            return packed.row(SortedSetEdit.packedEncoding(listpack), expireAtMillis);
         }
         undecided.forEach(rows -> rows.accept(listpack ? 0.0 : -0.0));
         boolean counted = count > ScoreIndex.UNCOUNTED_MAX && order.isKnown();

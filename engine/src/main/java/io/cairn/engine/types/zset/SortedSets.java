@@ -26,8 +26,9 @@ import java.util.function.Consumer;
  * two rows per member ({@link ScoreRows}).
  *
  * <p>Scores are doubles and never NaN. Members with equal scores are in byte order. A set never converts back from
- * rows, and an empty set deletes its key. The encoding is the one that Redis would report, so a {@code listpack} whose
- * payload exceeds {@link ElementRows#PACKED_BYTES_MAX} is also stored in rows.
+ * rows, and an empty set deletes its key. The encoding is the one that Redis would report, in either layout. A set is
+ * packed up to {@link ElementRows#packedBytesMax} bytes and {@link Limits#zsetMaxListpackEntries} members. A
+ * {@code skiplist} also moves to rows if it is {@linkplain CommandBatch#countUpdate updated very often}.
  *
  * <p>Changes go through {@link SortedSetEdit}. Operations take the meta row that the batch returned, and the caller
  * checks that the type is ZSET. Ranks are zero-based in ascending order.
@@ -162,6 +163,9 @@ public final class SortedSets {
         if (range.isEmpty()) {
             return ScoredCursor.empty();
         }
+        if (MetaRow.encoding(row).isPackedBySize()) {
+            return byLexAsInRows(new PackedScores(row), range, reverse).skip(offset);
+        }
         if (!MetaRow.inRows(row)) {
             return byLex(new PackedScores(row), range, reverse).skip(offset);
         }
@@ -265,6 +269,24 @@ public final class SortedSets {
         }
         byte[] key = ScoreRows.key(version, score, bound.bytes());
         return after ? Arrays.copyOf(key, key.length + 1) : key;
+    }
+
+    /**
+     * Applies the lower bound to the members with the lowest score, and the upper bound to those with the highest. Redis
+     * replicates such ranges verbatim even if the scores differ, so both layouts of a skiplist must agree on them.
+     */
+    private static ScoredCursor byLexAsInRows(PackedScores packed, LexRange range, boolean reverse) {
+        int first = 0;
+        int end = packed.count();
+        double lowest = packed.score(first);
+        double highest = packed.score(end - 1);
+        while (first < end && packed.score(first) == lowest && !packed.isAtOrAboveMin(first, range)) {
+            first++;
+        }
+        while (first < end && packed.score(end - 1) == highest && !packed.isAtOrBelowMax(end - 1, range)) {
+            end--;
+        }
+        return ScoredCursor.packed(packed, first, end, reverse);
     }
 
     private static ScoredCursor byLex(PackedScores packed, LexRange range, boolean reverse) {

@@ -19,7 +19,6 @@ import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.CollectionLoader;
 import io.cairn.engine.types.element.Element;
 import io.cairn.engine.types.element.ElementCursor;
-import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.MemberSet;
 import io.cairn.engine.types.element.Packed;
 import io.cairn.testing.Latin1;
@@ -121,6 +120,7 @@ public class HashesModelTest extends CollectionModelTest<HashesModelTest.Model> 
                 model.fields.put(field, value);
                 model.large |= Math.max(field.length(), value.length()) > limits.hashMaxListpackValue()
                         || model.fields.size() > limits.hashMaxListpackEntries();
+                model.inRows |= model.large && needsRows(model, true);
             } else {
                 assertEquals(model.fields.remove(field) != null, hash.remove(bytes(field)));
             }
@@ -128,10 +128,15 @@ public class HashesModelTest extends CollectionModelTest<HashesModelTest.Model> 
             assertEquals(model.fields.size(), hash.count());
         }
         hash.store();
-        model.inRows |= model.large || model.bytes() > ElementRows.PACKED_BYTES_MAX;
+        model.inRows |=
+                needsRows(model, model.large) || (model.large && !model.inRows && hasBecomeHot(bench, number, key));
         if (model.fields.isEmpty()) {
             models.remove(number);
         }
+    }
+
+    private boolean needsRows(Model model, boolean large) {
+        return model.fields.size() > limits.hashMaxListpackEntries() || model.bytes() > (large ? 2048 : 4096);
     }
 
     private static void assertValue(@Nullable String expected, byte @Nullable [] actual) {
@@ -148,7 +153,9 @@ public class HashesModelTest extends CollectionModelTest<HashesModelTest.Model> 
         }
         assertNotNull(row);
         assertEquals(model.inRows, MetaRow.inRows(row));
-        assertEquals(model.large ? Encoding.HASHTABLE : Encoding.LISTPACK, MetaRow.encoding(row));
+        assertEquals(
+                model.large ? Encoding.HASHTABLE : Encoding.LISTPACK,
+                MetaRow.encoding(row).inRows());
         assertEquals(model.expireAtMillis, MetaRow.expireAtMillis(row));
         assertEquals(model.fields.size(), Hashes.count(row));
         String field = field(random);
@@ -229,8 +236,10 @@ public class HashesModelTest extends CollectionModelTest<HashesModelTest.Model> 
         }
         byte[] loaded = loader.row();
         bench.store.write(rowBatch);
-        assertEquals(large ? Encoding.HASHTABLE : Encoding.LISTPACK, MetaRow.encoding(loaded));
-        assertEquals(large || models.get(number).bytes() > ElementRows.PACKED_BYTES_MAX, MetaRow.inRows(loaded));
+        assertEquals(
+                large ? Encoding.HASHTABLE : Encoding.LISTPACK,
+                MetaRow.encoding(loaded).inRows());
+        assertEquals(needsRows(models.get(number), large), MetaRow.inRows(loaded));
         assertEquals(MetaRow.expireAtMillis(row), MetaRow.expireAtMillis(loaded));
         Workbench.Transcript again = new Workbench.Transcript();
         DataTypes.drain(0, key(number), loaded, bench.store, again);

@@ -51,6 +51,7 @@ public class SetsModelTest extends CollectionModelTest<SetsModelTest.Model> {
         final Limits limits;
         Layout layout = Layout.INTEGERS;
         Encoding encoding = Encoding.INTSET;
+        boolean hadLongMember;
 
         Model(Limits limits) {
             this.limits = limits;
@@ -61,6 +62,7 @@ public class SetsModelTest extends CollectionModelTest<SetsModelTest.Model> {
             copy.members.addAll(members);
             copy.layout = layout;
             copy.encoding = encoding;
+            copy.hadLongMember = hadLongMember;
             return copy;
         }
 
@@ -78,9 +80,14 @@ public class SetsModelTest extends CollectionModelTest<SetsModelTest.Model> {
                     layout = Layout.ROWS;
                 }
             }
-            if (layout == Layout.WORDS && (members.size() > 128 || member.length() > 64 || bytesOfMembers() >= 4096)) {
+            hadLongMember |= member.length() > 64;
+            if (layout == Layout.WORDS && (members.size() > 128 || bytesOfMembers() >= (hadLongMember ? 2048 : 4096))) {
                 layout = Layout.ROWS;
             }
+        }
+
+        Encoding storedEncoding() {
+            return layout == Layout.WORDS && hadLongMember ? Encoding.PACKED_HASHTABLE : encoding;
         }
 
         private int bytesOfMembers() {
@@ -129,6 +136,7 @@ public class SetsModelTest extends CollectionModelTest<SetsModelTest.Model> {
         return switch (random.nextInt(12)) {
             case 0 -> () -> member(random);
             case 3 -> () -> Workbench.longName(random, 40);
+            case 4 -> () -> "w".repeat(60 + random.nextInt(30));
             case 1, 2 -> () -> "word" + "o".repeat(40) + random.nextInt(120);
             default -> () -> String.valueOf(random.nextInt(range));
         };
@@ -162,6 +170,9 @@ public class SetsModelTest extends CollectionModelTest<SetsModelTest.Model> {
             assertEquals(model.members.size(), set.count());
         }
         set.store();
+        if (model.storedEncoding().isPackedBySize() && hasBecomeHot(bench, number, key)) {
+            model.layout = Layout.ROWS;
+        }
         if (model.members.isEmpty()) {
             models.remove(number);
         }
@@ -203,7 +214,7 @@ public class SetsModelTest extends CollectionModelTest<SetsModelTest.Model> {
         }
         assertNotNull(row);
         assertEquals(model.layout == Layout.ROWS, MetaRow.inRows(row));
-        assertEquals(model.encoding, MetaRow.encoding(row));
+        assertEquals(model.storedEncoding(), MetaRow.encoding(row));
         assertEquals(model.members.size(), Sets.count(row));
         String member = member(random);
         assertEquals(model.members.contains(member), Sets.contains(bench.batch, row, bytes(member)));
@@ -269,7 +280,7 @@ public class SetsModelTest extends CollectionModelTest<SetsModelTest.Model> {
         byte[] loaded = loader.row();
         bench.store.write(rowBatch);
         assertEquals(model.layout == Layout.ROWS, MetaRow.inRows(loaded));
-        assertEquals(model.encoding, MetaRow.encoding(loaded));
+        assertEquals(model.storedEncoding(), MetaRow.encoding(loaded));
         Workbench.Transcript again = new Workbench.Transcript();
         DataTypes.drain(0, key(number), loaded, bench.store, again);
         assertEquals(

@@ -18,7 +18,6 @@ import io.cairn.engine.types.RandomElements;
 import io.cairn.engine.types.Workbench;
 import io.cairn.engine.types.element.CollectionLoader;
 import io.cairn.engine.types.element.Element;
-import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.LexRange;
 import io.cairn.engine.types.element.ScoreRange;
 import io.cairn.engine.types.element.Scored;
@@ -215,9 +214,11 @@ public class SortedSetsModelTest extends CollectionModelTest<SortedSetsModelTest
             return;
         }
         assertNotNull(row);
-        assertTrue(MetaRow.inRows(row) || !model.large);
-        assertTrue(MetaRow.inRows(row) || row.length <= ElementRows.PACKED_BYTES_MAX + 10);
-        assertEquals(model.large ? Encoding.SKIPLIST : Encoding.LISTPACK, MetaRow.encoding(row));
+        assertTrue(MetaRow.inRows(row) || model.scores.size() <= limits.zsetMaxListpackEntries());
+        assertTrue(MetaRow.inRows(row) || row.length <= (model.large ? 2048 : 4096) + 10);
+        assertEquals(
+                model.large ? Encoding.SKIPLIST : Encoding.LISTPACK,
+                MetaRow.encoding(row).inRows());
         List<String> ordered = model.ordered();
         int size = ordered.size();
         assertEquals(size, SortedSets.size(row));
@@ -386,7 +387,7 @@ public class SortedSetsModelTest extends CollectionModelTest<SortedSetsModelTest
                 model.ordered(), again.elements.stream().map(Workbench::text).toList());
         for (int i = 0; i < drained.count; i++) {
             double score = drained.scores.get(i);
-            boolean skiplist = MetaRow.encoding(loaded) == Encoding.SKIPLIST;
+            boolean skiplist = MetaRow.encoding(loaded).inRows() == Encoding.SKIPLIST;
             assertEquals(skiplist ? score : score + 0.0, again.scores.get(i));
         }
     }

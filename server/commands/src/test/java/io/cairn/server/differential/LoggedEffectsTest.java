@@ -117,7 +117,7 @@ final class LoggedEffectsTest {
     /** Which members lie between two others is up to the layout, unless all have one score. */
     @Test
     void lexRangesAreRemovedAndStoredAlikeInAnyEncoding() throws IOException {
-        String large = "x".repeat(100);
+        String large = "x".repeat(2100);
         try (Node primary = node("primary", NOW);
                 Node replica = node("replica", NOW)) {
             call(replica, "zadd mixed 5 " + large);

@@ -44,6 +44,7 @@ final class ReplayableTest {
         List<CommandGenerator> generators = new ArrayList<>(Families.generators());
         generators.add(new NewerGenerator(true, true));
         generators.add(new Redis88Generator());
+        generators.add(new PackingGenerator());
         ExtremeGenerator extreme = new ExtremeGenerator();
         MemoryRowStore first = new MemoryRowStore();
         MemoryRowStore second = new MemoryRowStore();

@@ -538,7 +538,7 @@ public final class Directives {
     public static final Directive HASH_VALUE = ENCODINGS
             .directive(Kind.MEMORY, "hash-max-listpack-value", "64")
             .aliases("hash-max-ziplist-value")
-            .doc("Maximum size of a field or value of a hash in the packed encoding.");
+            .doc("Maximum size of a field or value of a hash in the listpack encoding.");
     public static final Directive LIST_SIZE = ENCODINGS
             .directive(Kind.INTEGER, "list-max-listpack-size", "-2")
             .aliases("list-max-ziplist-size")
@@ -555,7 +555,7 @@ public final class Directives {
     public static final Directive ZSET_VALUE = ENCODINGS
             .directive(Kind.MEMORY, "zset-max-listpack-value", "64")
             .aliases("zset-max-ziplist-value")
-            .doc("Maximum size of a member of a sorted set in the packed encoding.");
+            .doc("Maximum size of a member of a sorted set in the listpack encoding.");
     public static final Directive STREAM_NODE_ENTRIES = ENCODINGS
             .directive(Kind.INTEGER, "stream-node-max-entries", "100")
             .doc("Number of stream entries that approximate trimming removes together.");

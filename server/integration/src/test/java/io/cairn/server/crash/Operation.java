@@ -226,7 +226,7 @@ record Operation(int db, List<Object[]> commands, Consumer<Model> effect) {
     private static Operation sets(SplittableRandom random, String prefix) {
         String key = "t" + prefix + random.nextInt(NAMES);
         String other = "t" + prefix + random.nextInt(NAMES);
-        String[] words = words(random, 15);
+        String[] words = members(random, 15);
         return switch (random.nextInt(5)) {
             case 0, 1, 2 -> one(model -> model.set(at(key)).addAll(List.of(words)), push("SADD", key, words));
             case 3 ->
@@ -253,7 +253,7 @@ record Operation(int db, List<Object[]> commands, Consumer<Model> effect) {
 
     private static Operation hashes(SplittableRandom random, String prefix) {
         String key = "h" + prefix + random.nextInt(NAMES);
-        String[] words = words(random, 10);
+        String[] words = members(random, 10);
         if (random.nextInt(4) == 0) {
             return one(
                     model -> {
@@ -281,7 +281,7 @@ record Operation(int db, List<Object[]> commands, Consumer<Model> effect) {
 
     private static Operation sortedSets(SplittableRandom random, String prefix) {
         String key = "z" + prefix + random.nextInt(NAMES);
-        String[] words = words(random, 6);
+        String[] words = members(random, 6);
         long score = random.nextInt(50);
         return switch (random.nextInt(5)) {
             case 0, 1 -> one(model -> model.sorted(at(key)).put(words[0], score), "ZADD", key, score, words[0]);
@@ -311,6 +311,15 @@ record Operation(int db, List<Object[]> commands, Consumer<Model> effect) {
             words[i] = word(random);
         }
         return words;
+    }
+
+    /** Words of which some are too long for a listpack, and take up to half of a packed collection. */
+    private static String[] members(SplittableRandom random, int most) {
+        String[] members = words(random, most);
+        if (random.nextInt(4) == 0) {
+            members[0] = "m".repeat(List.of(64, 65, 400, 900, 1000).get(random.nextInt(5)));
+        }
+        return members;
     }
 
     /** A string that is short, or about as long as the disk store keeps in a meta row, or longer. */

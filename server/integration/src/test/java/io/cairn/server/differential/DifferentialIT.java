@@ -86,11 +86,16 @@ final class DifferentialIT {
         compare(seed, List.of(new StreamGenerator()));
     }
 
+    @Seeded(runs = 1, longRuns = 20)
+    void answersAsARealServerDoesAroundTheLimitsOfPacking(long seed) throws IOException {
+        compare(seed, List.of(new PackingGenerator()));
+    }
+
     /** Without a row cache and with frequent flushes, commands find long rows as a head and a value row. */
     @Seeded(runs = 1, longRuns = 20)
     void answersAsARealServerDoesWithLongValuesOnDisk(long seed) throws IOException {
         List<CommandGenerator> generators = new ArrayList<>(Families.generators());
-        generators.addAll(List.of(new StringGenerator(), new KeyGenerator(), new KeyGenerator()));
+        generators.addAll(List.of(new StringGenerator(), new KeyGenerator(), new KeyGenerator(), new PackingGenerator()));
         RowStore store = RocksRowStore.open(
                 directory.resolve("rows"), RocksOptions.small().withRowCacheBytes(0));
         Path log = Files.createDirectory(directory.resolve("log"));

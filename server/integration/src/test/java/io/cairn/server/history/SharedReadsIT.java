@@ -36,7 +36,13 @@ final class SharedReadsIT {
     void readsOverlapAndAWriteWaitsForThem(String engine) throws IOException {
         try (RunningServer server = RunningServer.start("--engine", engine);
                 RawClient client = server.connect()) {
-            call(client, "HSET hash b+ v", "SADD set b+", "ZADD zset 1 b+", "RPUSH list v++ w++", "XADD stream 1 f v");
+            call(
+                    client,
+                    "HSET hash d++ v",
+                    "SADD set d++",
+                    "ZADD zset 1 d++",
+                    "RPUSH list v++ w++",
+                    "XADD stream 1 f v");
             call(client, "SET string v");
             CommittableBatch reader = new CommittableBatch(server.context(), true);
             CommittableBatch probe = new CommittableBatch(server.context(), true);
@@ -46,7 +52,7 @@ final class SharedReadsIT {
                 for (String key : COLLECTIONS) {
                     assertTrue(MetaRow.inRows(Objects.requireNonNull(reader.read(0, bytes(key)))), key);
                 }
-                call(client, "HGETALL hash", "SMEMBERS set", "ZRANK zset b+", "LRANGE list 0 -1", "XRANGE stream - +");
+                call(client, "HGETALL hash", "SMEMBERS set", "ZRANK zset d++", "LRANGE list 0 -1", "XRANGE stream - +");
                 call(client, "MGET string other", "EXISTS string set", "SINTER set set", "ZUNION 2 set zset");
                 client.send(RawClient.request("SET", "other", "v") + RawClient.request("SCARD", "set"));
                 assertEquals("+OK\r\n:1\r\n", client.reply() + client.reply(), "a read in a batch with changes");

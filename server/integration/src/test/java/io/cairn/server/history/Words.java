@@ -1,9 +1,9 @@
 package io.cairn.server.history;
 
 /**
- * The short names by which histories show long values. A word that ends in {@code +} stands for 500 bytes, which makes
- * a string long and stores a collection in rows. One that ends in {@code ++} stands for 5,000 bytes, which does the
- * same to a list.
+ * The short names by which histories show long values. A word that ends in {@code +} stands for 1,020 bytes, which makes
+ * a string long. A collection with one such word is packed, and with two it is within a few bytes of moving to rows. A
+ * word that ends in {@code ++} stands for 5,000 bytes, which stores any collection in rows.
  *
  * <p><i>Immutable.</i>
  */
@@ -17,7 +17,7 @@ final class Words {
         if (word.length() < 2 || !word.endsWith("+")) {
             return word;
         }
-        int length = word.endsWith("++") ? 5000 : 500;
+        int length = word.endsWith("++") ? 5000 : 1020;
         return (word + END).repeat(length).substring(0, length);
     }
 

@@ -282,7 +282,8 @@ final class Workload {
                     case "L" -> type.key(1 - first);
                     case "O" -> "" + (1 - db);
                     case "V" -> "v" + ++values + (has(Feature.LARGE_VALUES) ? pick(List.of("", "+", "++", "++")) : "");
-                    case "M" -> pick(has(Feature.LARGE_VALUES) ? List.of("a", "b+", "c+") : List.of("a", "b", "c"));
+                    case "M" ->
+                        pick(has(Feature.LARGE_VALUES) ? List.of("a", "b+", "c+", "d++") : List.of("a", "b", "c"));
                     case "N" -> "" + (1 + random.nextInt(3));
                     case "1-N" -> "1-" + random.nextInt(3);
                     case "T" -> "" + tickMillis * (1 + random.nextInt(3));

@@ -76,6 +76,7 @@ final class HashReads {
             return List.of();
         }
         Parts found = call.parts(Hashes.count(row) * (fields && values ? 2 : 1));
+        call.batch().countScan(call.db(), call.arg(1), row);
         try (ElementCursor cursor = Hashes.cursor(call.batch(), row)) {
             while (cursor.next()) {
                 Element element = cursor.element();

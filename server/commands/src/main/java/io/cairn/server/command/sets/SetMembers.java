@@ -106,7 +106,11 @@ final class SetMembers {
 
     static Reply smembers(Call call) {
         byte[] row = call.read(1, ValueType.SET);
-        return new Reply.Members(row == null ? List.of() : members(call, row));
+        if (row == null) {
+            return new Reply.Members(List.of());
+        }
+        call.batch().countScan(call.db(), call.arg(1), row);
+        return new Reply.Members(members(call, row));
     }
 
     /** All members of a set. */

@@ -139,6 +139,7 @@ final class RangeCommands {
         if (row == null) {
             return Reply.EMPTY_ARRAY;
         }
+        call.batch().countScan(call.db(), call.arg(1), row);
         SortedSetCalls.Members members = new SortedSetCalls.Members(call, options.withScores, call.isResp3());
         options.emit(call, row, members::add);
         return members.reply();

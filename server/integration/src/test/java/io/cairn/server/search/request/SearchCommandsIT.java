@@ -408,7 +408,7 @@ final class SearchCommandsIT {
     @Test
     void neverReturnsAPartOfAConcurrentTransaction() throws IOException {
         s.succeed("FT.CREATE t PREFIX 1 t SCHEMA side TAG n NUMERIC");
-        s.fill(40, n -> words("HSET ? side ? n 0 pad ?", "t" + n, n % 2, "x".repeat(100)));
+        s.fill(40, n -> words("HSET ? side ? n 0 pad ?", "t" + n, n % 2, "x".repeat(2100)));
         AtomicBoolean isDone = new AtomicBoolean();
         try (RespClient writer = s.connect()) {
             CompletableFuture<?> writes = CompletableFuture.runAsync(() -> {

@@ -1,0 +1,75 @@
+package io.cairn.server.types;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.StateKeys;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Follows collections that are packed by size through a restart, a full resync and the replication stream. */
+final class PackingIT {
+    private static final String LONG = "x".repeat(500);
+
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"rocksdb", "memory"})
+    void eachNodeRaisesItsLayoutAndMovesHotValuesToRows(String engine) throws IOException {
+        String[] options = {"--engine", engine, "--dir", directory.toString()};
+        int raised;
+        try (RunningServer server = RunningServer.start(options);
+                RespClient client = new RespClient(server.port())) {
+            client.succeed("HSET", "hash", "n", 0);
+            client.succeed("SADD", "large", LONG.repeat(5));
+            assertEquals(engine.equals("memory") ? 2 : 4, layout(server));
+            raised = layout(server) + 8;
+            client.succeed("HSET", "hash", "url", LONG);
+            assertEquals(raised, layout(server));
+            client.succeed("ZADD", "zset", 0, LONG);
+        }
+        try (RunningServer server = RunningServer.start(options);
+                RunningServer replica = RunningServer.start("--engine", engine);
+                RespClient client = new RespClient(server.port());
+                RespClient copy = new RespClient(replica.port())) {
+            client.succeed("SWAPDB", 1, 2); // writes the layout row again
+            assertEquals(raised, layout(server));
+            copy.succeed("REPLICAOF", "127.0.0.1", server.port());
+            Await.awaitInfo(copy, "master_link_status:up");
+            assertEquals(raised, layout(replica));
+            assertFalse(inRows(copy, "hash") || inRows(copy, "zset"));
+            for (int i = 0; i < 100; i++) {
+                client.succeed("HINCRBY", "hash", "n", 1);
+                client.succeed("ZINCRBY", "zset", 1, LONG);
+            }
+            Await.awaitText("100", () -> copy.text("ZSCORE", "zset", LONG));
+            for (RespClient each : List.of(client, copy)) {
+                assertTrue(inRows(each, "hash") && inRows(each, "zset"));
+                assertEquals("100", each.text("HGET", "hash", "n"));
+                assertEquals(LONG, each.text("HGET", "hash", "url"));
+            }
+        }
+    }
+
+    private static boolean inRows(RespClient client, String key) throws IOException {
+        return client.text("DEBUG", "OBJECT", key).contains("in_rows:1");
+    }
+
+    /** Release 1.2 reads the layouts up to 9. */
+    private static int layout(RunningServer server) {
+        return Objects.requireNonNull(
+                server.context().keyspace().store().get(Family.SYSTEM, StateKeys.LAYOUT, ReadOptions.DISK))[0];
+    }
+}
