@@ -13,6 +13,7 @@ import io.cairn.bench.recovery.PartialSyncCommand;
 import io.cairn.bench.recovery.RepairCommand;
 import io.cairn.bench.recovery.RestartCommand;
 import io.cairn.bench.recovery.SynchronousCommand;
+import io.cairn.bench.scale.ApplicationsCommand;
 import io.cairn.bench.scale.EvictionCommand;
 import io.cairn.bench.scale.ScaleCommand;
 import io.cairn.bench.scale.SearchCommand;
@@ -37,6 +38,7 @@ import picocli.CommandLine.Model.OptionSpec;
             CompareCommand.class,
             EventLoopsCommand.class,
             ScaleCommand.class,
+            ApplicationsCommand.class,
             SlowDiskCommand.class,
             EvictionCommand.class,
             SearchCommand.class,

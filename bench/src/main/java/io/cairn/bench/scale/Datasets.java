@@ -40,16 +40,8 @@ record Datasets(Path root, Scratch scratch, ProgressOutput progress) {
                 SnapshotFeed.load(dataset::writeTo, server);
             } else {
                 dataset.sendTo(server);
-                try (Jedis client = server.client()) {
-                    client.sendCommand(() -> ascii("FLUSHMEMTABLE"));
-                }
             }
-            loader.awaitCompactions(server); // Otherwise each measurement would begin by repeating them.
-            server.stop();
-        }
-        // A replica keeps checkpoints, which would retain the loaded files after compactions have replaced them.
-        for (Path checkpoints : inGenerations(loading, "rollback")) {
-            Scratch.delete(checkpoints);
+            finish(product, server);
         }
         Files.move(loading, directory, StandardCopyOption.ATOMIC_MOVE);
         progress.line(String.format(
@@ -59,6 +51,21 @@ record Datasets(Path root, Scratch scratch, ProgressOutput progress) {
                 (System.nanoTime() - started) / 1e9,
                 Scratch.bytes(directory, "") >> 20));
         return directory;
+    }
+
+    /** Stops a server that has been loaded, once its directory is ready to be kept. */
+    static void finish(Product product, ServerProcess server) throws IOException, InterruptedException {
+        if (!product.isCairn()) {
+            try (Jedis client = server.client()) {
+                client.sendCommand(() -> ascii("FLUSHMEMTABLE"));
+            }
+        }
+        product.awaitCompactions(server); // Otherwise each measurement would begin by repeating them.
+        server.stop();
+        // A replica keeps checkpoints, which would retain the loaded files after compactions have replaced them.
+        for (Path checkpoints : inGenerations(server.directory(), "rollback")) {
+            Scratch.delete(checkpoints);
+        }
     }
 
     /** Returns the entries with a given name in the generations of a data directory of Cairn. */

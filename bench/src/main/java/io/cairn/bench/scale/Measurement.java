@@ -9,17 +9,14 @@ import java.util.Locale;
  *
  * <p><i>Immutable.</i>
  */
-record Measurement(Load.Outcome outcome, Usage usage) {
-    double perSecond() {
+record Measurement(Load.Outcome outcome, Usage usage) implements Rotation.Rate {
+    @Override
+    public double perSecond() {
         return outcome.perSecond();
     }
 
     double readBytesPerRequest() {
-        return perRequest(usage.readBytes());
-    }
-
-    private double perRequest(long total) {
-        return (double) total / outcome.done();
+        return (double) usage.readBytes() / outcome.done();
     }
 
     double millis(double percentile) {
@@ -33,12 +30,20 @@ record Measurement(Load.Outcome outcome, Usage usage) {
         }
         return String.format(
                 Locale.ROOT,
-                "%,.0f/s, p99 %,.1f ms; per request: %s µs CPU, %.2f read calls, %,.0f B read, %,.0f B written",
+                "%,.0f/s, p99 %,.1f ms; per request: %s",
                 perSecond(),
                 millis(99),
-                usage.cpuPer(outcome.done()),
-                perRequest(usage.readCalls()),
-                readBytesPerRequest(),
-                perRequest(usage.writtenBytes()));
+                costs(usage, outcome.done()));
+    }
+
+    /** Describes the usage of a server for each of a number of requests or keys. */
+    static String costs(Usage usage, long count) {
+        return String.format(
+                Locale.ROOT,
+                "%s µs CPU, %.2f read calls, %,.0f B read, %,.0f B written",
+                usage.cpuPer(count),
+                (double) usage.readCalls() / count,
+                (double) usage.readBytes() / count,
+                (double) usage.writtenBytes() / count);
     }
 }

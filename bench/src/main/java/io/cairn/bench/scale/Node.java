@@ -53,6 +53,10 @@ final class Node implements AutoCloseable {
         void sample() throws IOException;
     }
 
+    Product product() {
+        return product;
+    }
+
     ServerProcess server() {
         return server;
     }

@@ -36,6 +36,13 @@ record Product(String name, @Nullable Path checkout, List<String> options) {
     /** Recompressing less than this does not disturb a measurement. */
     private static final long LARGE_BYTES = 64 << 20;
 
+    /** Kvrocks reads on its event loops, so it needs one for each read in flight. */
+    private static final String SLOW_DISK_WORKERS = "64";
+
+    static Product baseline(Path checkout) {
+        return new Product("baseline", checkout, List.of());
+    }
+
     boolean isCairn() {
         return checkout != null;
     }
@@ -43,6 +50,22 @@ record Product(String name, @Nullable Path checkout, List<String> options) {
     Product with(String... more) {
         return new Product(
                 name, checkout, Stream.concat(options.stream(), Stream.of(more)).toList());
+    }
+
+    Product forSlowDisk() {
+        return isCairn() ? with("--rocksdb-direct-reads", "yes") : with("--workers", SLOW_DISK_WORKERS);
+    }
+
+    /** Lets Kvrocks retain as much WAL for partial resyncs as Cairn does by default. */
+    Product retainingWal() {
+        return isCairn() ? this : with("--rocksdb.wal_size_limit_mb", "4096");
+    }
+
+    /** Returns the arguments that start a server as a replica. */
+    String[] replicaOf(ServerProcess primary) {
+        return isCairn()
+                ? new String[] {"--replicaof", "127.0.0.1", Integer.toString(primary.port())}
+                : new String[] {"--slaveof", "127.0.0.1 " + primary.port()};
     }
 
     /** Prepares a server for a memory limit in MiB, or 0 for none. Cairn finds the limit by itself. */

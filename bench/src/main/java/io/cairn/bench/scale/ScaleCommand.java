@@ -26,6 +26,8 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = "Measures data of up to thirty times the memory limit, beside Kvrocks under the same limit.")
 public final class ScaleCommand implements Callable<Integer> {
+    private static final long DOCUMENTS_MEGABYTES = 256;
+
     private enum Part {
         KEYS,
         GROWN,
@@ -50,7 +52,7 @@ public final class ScaleCommand implements Callable<Integer> {
                 "grown: the same on a node that started empty, and after its restart.",
                 "hot: a large hot set against a small one, in 1024 MiB.",
                 "json: the compression ratio.",
-                "documents: JSON.SET and JSON.GET of the root and of one path, in documents of 1 KB.",
+                "documents: one round of applications --kinds json --parts reads,commands.",
                 "overwrites: rate, bytes written and space under sustained overwrites of 1 KB, in 768 MiB.",
                 "pressure: a full resync of the first of --keys beside large requests; Cairn only.",
                 "largest: overwrites, kill -9, GET, full resync and backup; Cairn only.",
@@ -184,7 +186,8 @@ public final class ScaleCommand implements Callable<Integer> {
             case JSON -> new DiskSpace(testbed, disk, clients).compression(jsonKeys);
             case DOCUMENTS -> {
                 for (long count : documents) {
-                    new Documents(testbed, disk, clients, new Names("docs:", count)).run();
+                    new Applications(testbed, disk, testbed.megabytes(DOCUMENTS_MEGABYTES), clients, 1)
+                            .compareCommands(new ClientDataset(DataKind.JSON, count));
                 }
             }
             case OVERWRITES ->

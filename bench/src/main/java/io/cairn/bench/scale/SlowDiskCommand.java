@@ -29,9 +29,6 @@ public final class SlowDiskCommand implements Callable<Integer> {
     /** With their names, the fields of a small hash take 1 KB. */
     private static final int SMALL_HASH_FIELDS = 12;
 
-    /** Kvrocks reads on its event loops, so it needs one for each read in flight. */
-    private static final String KVROCKS_WORKERS = "64";
-
     /** At the cap, these writes add about 5 MB per second. */
     private static final int REQUESTS_PER_WRITE = 10;
 
@@ -56,9 +53,9 @@ public final class SlowDiskCommand implements Callable<Integer> {
             split = ",",
             defaultValue = "hashes,collections,replica,recovery,cap",
             description = {
-                "hashes: HGET and HINCRBY on many hashes of 1 KB.",
+                "hashes: one round of applications --kinds hashes --parts reads,commands.",
                 "collections: one large hash and one large sorted set.",
-                "replica: apply rate and lag under those HINCRBYs; Cairn only.",
+                "replica: apply rate and lag under HINCRBYs on hashes of 1 KB; Cairn only.",
                 "recovery: their replay after kill -9; Cairn only.",
                 "cap: GET of small keys on the disk 'capped', also beside a scrub and compactions.",
                 "Default: ${DEFAULT-VALUE}"
@@ -113,15 +110,13 @@ public final class SlowDiskCommand implements Callable<Integer> {
         ColdReplay replay = new ColdReplay(testbed, disk, clients(), Dataset.of(hashes), increments);
         switch (part) {
             case HASHES ->
-                measure(
-                        testbed,
-                        title,
-                        disk,
-                        Dataset.of(hashes),
-                        List.of(onElement("HGET", hashes), new Workload("HINCRBY", increments)));
+                new Applications(testbed, disk, testbed.megabytes(), clients(), 1)
+                        .compareCommands(new ClientDataset(DataKind.HASHES, hashCount));
             case COLLECTIONS -> collections(testbed, title, disk);
-            case REPLICA -> testbed.runOnCairn(title, replay.dataset(), product -> replay.replica(tuned(product)));
-            case RECOVERY -> testbed.runOnCairn(title, replay.dataset(), product -> replay.recovery(tuned(product)));
+            case REPLICA ->
+                testbed.runOnCairn(title, replay.dataset(), product -> replay.replica(product.forSlowDisk()));
+            case RECOVERY ->
+                testbed.runOnCairn(title, replay.dataset(), product -> replay.recovery(product.forSlowDisk()));
             case CAP -> cap(testbed, title, disk);
         }
     }
@@ -139,7 +134,7 @@ public final class SlowDiskCommand implements Callable<Integer> {
             return Traffic.command("SET", strings.keys().absent(random), value);
         };
         testbed.run(title, Dataset.of(strings), product -> {
-            try (Node node = testbed.start(tuned(product), Dataset.of(strings), testbed.megabytes(), disk)) {
+            try (Node node = testbed.start(product.forSlowDisk(), Dataset.of(strings), testbed.megabytes(), disk)) {
                 testbed.warmUp(node, clients(), gets);
                 printShare(testbed, "GET", disk, node.measure(clients(), options.seconds, gets));
                 if (product.isCairn()) {
@@ -193,19 +188,13 @@ public final class SlowDiskCommand implements Callable<Integer> {
     private void measure(Testbed testbed, String title, SlowDisk disk, Dataset dataset, List<Workload> workloads)
             throws IOException, InterruptedException {
         testbed.run(title, dataset, product -> {
-            try (Node node = testbed.start(tuned(product), dataset, testbed.megabytes(), disk)) {
+            try (Node node = testbed.start(product.forSlowDisk(), dataset, testbed.megabytes(), disk)) {
                 testbed.warmUp(node, clients(), workloads.get(0).generator());
                 for (Workload workload : workloads) {
                     testbed.print(workload.name(), node.measure(clients(), options.seconds, workload.generator()));
                 }
             }
         });
-    }
-
-    private static Product tuned(Product product) {
-        return product.isCairn()
-                ? product.with("--rocksdb-direct-reads", "yes")
-                : product.with("--workers", KVROCKS_WORKERS);
     }
 
     private Node.Clients clients() {

@@ -33,6 +33,7 @@ final class Testbed implements AutoCloseable {
     private final Scratch scratch;
     private final Datasets datasets;
     private final Set<String> launched = new HashSet<>();
+    private String subject = "";
     private String experiment = "";
     private int nodes;
     private boolean hasFailed;
@@ -41,6 +42,12 @@ final class Testbed implements AutoCloseable {
     @FunctionalInterface
     interface Experiment {
         void run(Product product) throws IOException, InterruptedException;
+    }
+
+    /** Measurements that start their own products. */
+    @FunctionalInterface
+    interface Steps {
+        void run() throws IOException, InterruptedException;
     }
 
     Testbed(TestbedOptions options, PrintWriter out) throws IOException {
@@ -89,26 +96,47 @@ final class Testbed implements AutoCloseable {
     private void run(String title, @Nullable Loadable dataset, List<Product> products, Experiment steps)
             throws IOException, InterruptedException {
         for (Product product : products) {
-            experiment = String.format(Locale.ROOT, "%-8s %s", product.name(), title);
-            try {
+            attempt(product.name(), title, () -> {
                 if (dataset != null) {
                     datasets.provide(product, dataset);
                 }
                 if (!options.onlyPrepares) {
                     steps.run(product);
                 }
-            } catch (IOException | JedisException | IllegalStateException e) {
-                hasFailed = true;
-                print("FAILED", "%s", e);
-                Stream.of(e.getSuppressed()).forEach(also -> print("FAILED", "%s", also));
-            }
+            });
         }
+    }
+
+    /** Runs an experiment in which all products take part. */
+    void runTogether(String title, Steps steps) throws InterruptedException {
+        attempt("all", title, steps);
+    }
+
+    private void attempt(String name, String title, Steps steps) throws InterruptedException {
+        subject = name;
+        experiment = title;
+        try {
+            steps.run();
+        } catch (IOException | JedisException | IllegalStateException e) {
+            hasFailed = true;
+            print("FAILED", "%s", e);
+            Stream.of(e.getSuppressed()).forEach(also -> print("FAILED", "%s", also));
+        }
+    }
+
+    private void printLine(String name, String what, String result) {
+        out.printf(Locale.ROOT, "%-8s %s | %-22s | %s%n", name, experiment, what, result);
+        out.flush();
     }
 
     /** Prints a result of the running experiment. */
     void print(String what, String format, Object... values) {
-        out.printf(Locale.ROOT, "%s | %-22s | %s%n", experiment, what, String.format(Locale.ROOT, format, values));
-        out.flush();
+        printLine(subject, what, String.format(Locale.ROOT, format, values));
+    }
+
+    /** Prints a result of one of the products in the running experiment. */
+    void print(Product product, String what, String format, Object... values) {
+        printLine(product.name(), what, String.format(Locale.ROOT, format, values));
     }
 
     /** Prints a measurement and returns it. */
@@ -133,15 +161,27 @@ final class Testbed implements AutoCloseable {
     /** Starts a node on a copy of a dataset. */
     Node start(Product product, Loadable dataset, long megabytes, SlowDisk disk)
             throws IOException, InterruptedException {
+        return startOnCopy(product, datasets.provide(product, dataset), megabytes, disk);
+    }
+
+    /** Starts a node on a copy of a data directory. */
+    Node startOnCopy(Product product, Path directory, long megabytes, SlowDisk disk)
+            throws IOException, InterruptedException {
         Path copy = newDirectory();
-        Datasets.copy(datasets.provide(product, dataset), copy);
+        Datasets.copy(directory, copy);
         return start(product, copy, true, megabytes, disk);
+    }
+
+    /** Starts a node in a directory that remains when the node is closed. */
+    Node startIn(Product product, Path directory, long megabytes, SlowDisk disk)
+            throws IOException, InterruptedException {
+        return start(product, directory, false, megabytes, disk);
     }
 
     /** Starts a node on the kept dataset itself, which needs no space for a copy. The node must not add or delete keys. */
     Node startInPlace(Product product, Loadable dataset, long megabytes, SlowDisk disk)
             throws IOException, InterruptedException {
-        return start(product, datasets.provide(product, dataset), false, megabytes, disk);
+        return startIn(product, datasets.provide(product, dataset), megabytes, disk);
     }
 
     /** Returns the directory in which a dataset is kept. */

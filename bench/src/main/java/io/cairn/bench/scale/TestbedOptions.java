@@ -83,7 +83,7 @@ final class TestbedOptions {
             products.add(new Product("cairn", Scratch.root(), arguments));
         }
         if (baseline != null) {
-            products.add(new Product("baseline", baseline, List.of()));
+            products.add(Product.baseline(baseline));
         }
         if (servers.contains(Server.KVROCKS)) {
             products.add(Product.KVROCKS);

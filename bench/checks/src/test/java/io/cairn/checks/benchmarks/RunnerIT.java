@@ -154,6 +154,44 @@ class RunnerIT {
     }
 
     @Test
+    void resynchronizesHashesThatClientsWrote() {
+        String printed = print("applications --servers cairn --memory 0 --kinds hashes --parts partial,zipf --keys 500"
+                + " --missed-writes 200 --resync-rounds 1 --rounds 1 --clients 3 --seconds 1 --warmup 0");
+        for (String row : List.of("initial load", "keys/s, all 500 in", "writes/s, all 200 in", "zipfian mix")) {
+            assertTrue(printed.contains(row), printed);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void comparesAllKindsOfApplicationDataWithKvrocks() {
+        String printed = print("applications --memory 0 --parts partial,uniform,hot --keys 500 --missed-writes 200"
+                + " --hot-keys 10 --hot-sizes 12000 --resync-rounds 1 --rounds 1 --clients 3 --seconds 1 --warmup 0");
+        assertEquals(9 * 3 + 2, count(printed, "ratio to kvrocks"), printed);
+    }
+
+    @Test
+    @Tag("full")
+    void estimatesAnUnfinishedResyncOfADatasetOfTheBaseline() {
+        String arguments = "applications --servers cairn --memory 0 --kinds streams --keys 20000 --written-by "
+                + Scratch.root() + " --data " + directory;
+        assertTrue(print(arguments + " --prepare").contains("initial load"));
+        String printed = print(arguments + " --parts partial --resync-rounds 1 --resync-limit 5"
+                + " --directive repl-full-sync-max-bytes-per-second=1mb");
+        assertTrue(printed.contains("ESTIMATED at the time limit") && printed.contains("omitted"), printed);
+        assertFalse(printed.contains("initial load"), printed);
+    }
+
+    @Test
+    @Tag("full")
+    void partsOfOtherBenchmarksLeadToApplications() {
+        String options = " --servers cairn --memory 0 --clients 3 --seconds 1 --warmup 0";
+        assertTrue(print("scale --parts documents --documents 200" + options).contains("SET path"));
+        assertTrue(print("slow-disk --parts hashes --hashes 200 --disk slow" + options)
+                .contains("HINCRBY"));
+    }
+
+    @Test
     @Tag("full")
     void measuresOverwritesAfterALoadWithSet() {
         String printed = print("scale --servers cairn --memory 0 --parts overwrites --overwritten-keys 2000"
@@ -198,6 +236,8 @@ class RunnerIT {
     void refusesOptionsThatWouldHaveNoEffect() {
         for (String arguments : List.of(
                 "compare --rates 1000",
+                "applications --rounds 0",
+                "applications --hot-sizes 50",
                 "event-loops --loops 0",
                 "event-loops --mode redis",
                 "large-data --requests 1000",

@@ -1,0 +1,132 @@
+package io.cairn.bench.scale;
+
+import io.cairn.bench.load.Distribution;
+import io.cairn.bench.process.SlowDisk;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares the servers on the data of applications. Each server starts once for all workloads on a dataset.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+record Applications(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients clients, int rounds) {
+    /** The longest warm-up of a workload that resembles the one before it. */
+    private static final int SHORT_WARMUP_SECONDS = 1;
+
+    /** Measurements of nodes that have the same data. */
+    @FunctionalInterface
+    interface Comparison {
+        void run(Rotation nodes) throws IOException, InterruptedException;
+    }
+
+    /**
+     * Starts each server on a copy of its dataset, and runs a comparison.
+     *
+     * @param writer the checkout that writes the dataset for all of Cairn's servers, or null if each writes its own
+     */
+    void compare(ClientDataset data, @Nullable Product writer, Comparison comparison)
+            throws IOException, InterruptedException {
+        String origin = writer == null ? "" : " written by " + writer.name();
+        String title =
+                String.format(Locale.ROOT, "%,d %s%s, %s disk", data.keys().count(), data.kind(), origin, disk);
+        testbed.runTogether(title, () -> {
+            List<Product> products = testbed.options().products();
+            List<Path> directories = new ArrayList<>();
+            for (Product product : products) {
+                directories.add(
+                        data.provide(testbed, writer != null && product.isCairn() ? writer : product, megabytes));
+            }
+            if (testbed.options().onlyPrepares) {
+                return;
+            }
+            try (Rotation nodes = new Rotation(testbed)) {
+                for (int i = 0; i < products.size(); i++) {
+                    nodes.add(testbed.startOnCopy(tuned(products.get(i)), directories.get(i), megabytes, disk));
+                }
+                comparison.run(nodes);
+            }
+        });
+    }
+
+    private Product tuned(Product product) {
+        return (disk.equals(SlowDisk.LOCAL) ? product : product.forSlowDisk()).retainingWal();
+    }
+
+    /** Measures each command of a dataset alone, on nodes that are started for that. */
+    void compareCommands(ClientDataset data) throws IOException, InterruptedException {
+        compare(data, null, nodes -> {
+            reads(nodes, data);
+            commands(nodes, data);
+        });
+    }
+
+    void reads(Rotation nodes, ClientDataset data) throws IOException, InterruptedException {
+        measure(
+                nodes,
+                "uniform reads",
+                false,
+                data.uniform((key, random) -> data.kind().read(key)));
+    }
+
+    void commands(Rotation nodes, ClientDataset data) throws IOException, InterruptedException {
+        for (DataKind.Operation operation : data.kind().operations()) {
+            measure(nodes, operation.name(), false, data.uniform(operation.command()));
+        }
+    }
+
+    void mix(Rotation nodes, ClientDataset data, Distribution distribution, boolean isWarm)
+            throws IOException, InterruptedException {
+        measure(nodes, distribution + " mix", isWarm, data.mix(distribution));
+    }
+
+    /** Measures increments in hashes and sorted sets that fit in memory, for each size in bytes. */
+    void hot(long count, List<Integer> sizes) throws IOException, InterruptedException {
+        testbed.runTogether(String.format(Locale.ROOT, "%,d hot keys, %s disk", count, disk), () -> {
+            try (Rotation nodes = new Rotation(testbed)) {
+                for (Product product : testbed.options().products()) {
+                    nodes.add(testbed.startEmpty(tuned(product), megabytes, disk));
+                }
+                for (int i = 0; i < sizes.size(); i++) {
+                    int fields = sizes.get(i) / DataKind.ELEMENT_BYTES;
+                    Names keys = create(nodes, 'h', i, count, (key, random) -> DataKind.hash(key, fields, random));
+                    measure(
+                            nodes,
+                            "HINCRBY in " + sizes.get(i) + " B",
+                            i > 0,
+                            (sequence, random) -> DataKind.incrementField(keys.any(random)));
+                }
+                for (int i = 0; i < sizes.size(); i++) {
+                    int members = sizes.get(i) / DataKind.ELEMENT_BYTES;
+                    Names keys =
+                            create(nodes, 'z', i, count, (key, random) -> DataKind.sortedSet(key, members, random));
+                    measure(
+                            nodes,
+                            "ZINCRBY in " + sizes.get(i) + " B",
+                            i > 0,
+                            (sequence, random) -> DataKind.incrementScore(keys.any(random), members, random));
+                }
+            }
+        });
+    }
+
+    private Names create(Rotation nodes, char type, int index, long count, DataKind.KeyCommand command)
+            throws IOException, InterruptedException {
+        Names keys = new Names(String.format(Locale.ROOT, "%c%03d:", type, index), count);
+        nodes.run(1, node -> node.complete(clients, count, (n, random) -> command.on(keys.scattered(n), random)));
+        return keys;
+    }
+
+    /** Measures a workload after a warm-up, which is short if the nodes are warm from a similar workload. */
+    void measure(Rotation nodes, String what, boolean isWarm, Traffic.Generator generator)
+            throws IOException, InterruptedException {
+        TestbedOptions options = testbed.options();
+        int warmupSeconds = isWarm ? Math.min(options.warmupSeconds, SHORT_WARMUP_SECONDS) : options.warmupSeconds;
+        nodes.run(1, node -> node.measure(clients, warmupSeconds, generator));
+        nodes.print(what, nodes.run(rounds, node -> node.measure(clients, options.seconds, generator)));
+    }
+}

@@ -1,0 +1,189 @@
+package io.cairn.bench.scale;
+
+import io.cairn.bench.load.Distribution;
+import io.cairn.bench.process.SlowDisk;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/**
+ * {@code cairn-bench applications}: measures requests and resyncs on the kinds of data that applications store.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+@Command(
+        name = "applications",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = "Measures requests and resyncs on sessions, small collections and documents that clients have"
+                + " written in random order, beside Kvrocks and in alternating rounds.")
+public final class ApplicationsCommand implements Callable<Integer> {
+    /** One command creates a hot value, and must fit into a request of {@link Traffic}. */
+    private static final int MAX_HOT_BYTES = 12_000;
+
+    private enum Part {
+        FULL,
+        PARTIAL,
+        READS,
+        ZIPF,
+        UNIFORM,
+        COMMANDS,
+        LOAD,
+        HOT
+    }
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--kinds",
+            split = ",",
+            defaultValue = "strings,sessions,hashes,large-hashes,lists,sets,sorted-sets,streams,json",
+            description = "The datasets. Default: ${DEFAULT-VALUE}")
+    private List<DataKind> kinds = List.of();
+
+    @Option(
+            names = "--parts",
+            split = ",",
+            defaultValue = "full,partial,reads,zipf,uniform,load,hot",
+            description = {
+                "They always run in this order.",
+                "full: the full resync of an empty replica.",
+                "partial: that, and a partial resync after kill -9 of the replica.",
+                "reads: whole values of uniformly chosen keys, as with HGETALL.",
+                "zipf, uniform: half such reads and half updates.",
+                "commands: other single commands, such as HGET and HINCRBY.",
+                "load: new keys, which are added to the dataset.",
+                "hot: HINCRBY and ZINCRBY on keys that fit in memory, whatever the --kinds.",
+                "Default: ${DEFAULT-VALUE}"
+            })
+    private List<Part> parts = List.of();
+
+    @Option(
+            names = "--keys",
+            defaultValue = "1100000",
+            description = "Keys of 1 KB per dataset; large-hashes has a tenth as many. Default: ${DEFAULT-VALUE}")
+    private int keys;
+
+    @Option(names = "--disk", split = ",", defaultValue = "local", description = "The disks: " + SlowDisk.FORMS)
+    private List<SlowDisk> disks = List.of();
+
+    @Option(
+            names = "--written-by",
+            paramLabel = "CHECKOUT",
+            description = "Start Cairn on datasets that this checkout has written, as after an upgrade. They are kept"
+                    + " as those of the baseline.")
+    private @Nullable Path writtenBy;
+
+    @Option(
+            names = "--rounds",
+            defaultValue = "3",
+            description = "Rounds of --seconds per workload and server. Default: ${DEFAULT-VALUE}")
+    private int rounds;
+
+    @Option(names = "--resync-rounds", defaultValue = "3", description = "Rounds of resyncs. Default: ${DEFAULT-VALUE}")
+    private int resyncRounds;
+
+    @Option(
+            names = "--resync-limit",
+            paramLabel = "SECONDS",
+            defaultValue = "120",
+            description = "Abandon a resync after this time, and estimate its rate from its progress. Default:"
+                    + " ${DEFAULT-VALUE}")
+    private int resyncLimitSeconds;
+
+    @Option(
+            names = "--missed-writes",
+            defaultValue = "100000",
+            description = "The updates before a partial resync. Default: ${DEFAULT-VALUE}")
+    private long missedWrites;
+
+    @Option(names = "--hot-keys", defaultValue = "5000", description = "Hot keys per size. Default: ${DEFAULT-VALUE}")
+    private long hotKeys;
+
+    @Option(
+            names = "--hot-sizes",
+            split = ",",
+            defaultValue = "300,1000,1800,3800",
+            description = "Their sizes in bytes, in elements of 100 bytes. Default: ${DEFAULT-VALUE}")
+    private List<Integer> hotSizes = List.of();
+
+    @Option(names = "--clients", defaultValue = "50", description = "Connections. Default: ${DEFAULT-VALUE}")
+    private int connections;
+
+    @Option(names = "--pipeline", defaultValue = "16", description = "Pipeline depth. Default: ${DEFAULT-VALUE}")
+    private int pipeline;
+
+    @Mixin
+    private TestbedOptions options = new TestbedOptions();
+
+    /** Runs the selected parts for each disk and kind. */
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        validate();
+        Product writer = writtenBy == null ? null : Product.baseline(writtenBy);
+        Node.Clients clients = new Node.Clients(connections, pipeline);
+        boolean needsDatasets = parts.stream().anyMatch(part -> part != Part.HOT);
+        try (Testbed testbed = new Testbed(options, spec.commandLine().getOut())) {
+            for (SlowDisk disk : disks) {
+                Applications benchmark = new Applications(testbed, disk, testbed.megabytes(), clients, rounds);
+                for (DataKind kind : needsDatasets ? kinds : List.<DataKind>of()) {
+                    ClientDataset data = new ClientDataset(kind, Math.max(1, keys / kind.kilobytes()));
+                    benchmark.compare(data, writer, nodes -> run(benchmark, nodes, data));
+                }
+                if (parts.contains(Part.HOT) && !options.onlyPrepares) {
+                    benchmark.hot(hotKeys, hotSizes);
+                }
+            }
+            return testbed.status();
+        }
+    }
+
+    private void validate() {
+        if (LongStream.of(keys, rounds, resyncRounds, resyncLimitSeconds, missedWrites, hotKeys)
+                .anyMatch(count -> count < 1)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "the numbers of keys, rounds and writes, and --resync-limit, must be at least 1");
+        }
+        if (hotSizes.stream().anyMatch(bytes -> bytes < DataKind.ELEMENT_BYTES || bytes > MAX_HOT_BYTES)) {
+            throw new ParameterException(
+                    spec.commandLine(), "--hot-sizes must be from " + DataKind.ELEMENT_BYTES + " to " + MAX_HOT_BYTES);
+        }
+    }
+
+    /** The parts that change the data least come first. */
+    private void run(Applications benchmark, Rotation nodes, ClientDataset data)
+            throws IOException, InterruptedException {
+        if (parts.contains(Part.FULL) || parts.contains(Part.PARTIAL)) {
+            long missed = parts.contains(Part.PARTIAL) ? missedWrites : 0;
+            new Resyncs(benchmark.testbed(), benchmark.disk(), benchmark.clients(), data, resyncLimitSeconds, missed)
+                    .measure(nodes, resyncRounds);
+        }
+        if (parts.contains(Part.READS)) {
+            benchmark.reads(nodes, data);
+        }
+        if (parts.contains(Part.ZIPF)) {
+            benchmark.mix(nodes, data, Distribution.ZIPFIAN, false);
+        }
+        if (parts.contains(Part.UNIFORM)) {
+            benchmark.mix(nodes, data, Distribution.UNIFORM, parts.contains(Part.ZIPF));
+        }
+        if (parts.contains(Part.COMMANDS)) {
+            benchmark.commands(nodes, data);
+        }
+        if (parts.contains(Part.LOAD)) {
+            boolean isWarm = parts.contains(Part.ZIPF) || parts.contains(Part.UNIFORM);
+            benchmark.measure(nodes, "load of new keys", isWarm, data.inserts());
+        }
+    }
+}

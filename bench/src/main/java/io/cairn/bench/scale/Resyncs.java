@@ -1,0 +1,250 @@
+package io.cairn.bench.scale;
+
+import static io.cairn.bench.recovery.ReplicationPair.number;
+
+import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.SlowDisk;
+import io.cairn.bench.process.Usage;
+import io.cairn.bench.recovery.ReplicationPair;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.Pipeline;
+import redis.clients.jedis.Response;
+
+/**
+ * Measures the full resync of an empty replica, and its partial resync after {@code kill -9}.
+ *
+ * <p><i>Confined to the main thread.</i>
+ *
+ * @param limitSeconds the time after which a resync is abandoned, and its rate is estimated from its progress
+ * @param missedWrites the updates that the killed replica misses, or 0 to omit the partial resync
+ */
+record Resyncs(
+        Testbed testbed, SlowDisk disk, Node.Clients clients, ClientDataset data, int limitSeconds, long missedWrites) {
+    private static final String FULL = "full resync";
+    private static final String PARTIAL = "partial resync";
+    private static final long POLL_MILLIS = 100;
+    private static final int SAMPLED_KEYS = 100;
+
+    /**
+     * One resync, and what it cost the two servers.
+     *
+     * @param done the keys or writes that were transferred
+     */
+    private record Result(String what, boolean isEstimate, double seconds, double done, Usage primary, Usage replica)
+            implements Rotation.Rate {
+        @Override
+        public double perSecond() {
+            return done / seconds;
+        }
+
+        @Override
+        public String toString() {
+            String unit = what.equals(FULL) ? "key" : "write";
+            return String.format(
+                    Locale.ROOT,
+                    "%,.0f %ss/s, %s %,.0f in %.1f s; per %s on the primary: %s; on the replica: %s",
+                    perSecond(),
+                    unit,
+                    isEstimate ? "ESTIMATED at the time limit from about" : "all",
+                    done,
+                    seconds,
+                    unit,
+                    Measurement.costs(primary, Math.round(done)),
+                    Measurement.costs(replica, Math.round(done)));
+        }
+    }
+
+    /** Gives each primary a new replica in each round. */
+    void measure(Rotation primaries, int rounds) throws IOException, InterruptedException {
+        List<List<List<Result>>> results = primaries.run(rounds, primary -> {
+            List<Result> round = round(primary);
+            round.forEach(result -> testbed.print(primary.product(), "round of " + result.what(), "%s", result));
+            return round;
+        });
+        for (String what : List.of(FULL, PARTIAL)) {
+            primaries.print(
+                    what, results.stream().map(ofNode -> only(what, ofNode)).toList());
+        }
+    }
+
+    private static List<Result> only(String what, List<List<Result>> rounds) {
+        return rounds.stream()
+                .flatMap(List::stream)
+                .filter(result -> result.what().equals(what))
+                .toList();
+    }
+
+    private List<Result> round(Node primary) throws IOException, InterruptedException {
+        try (Node replica = testbed.startEmpty(primary.product(), testbed.megabytes(), disk)) {
+            Result full = full(primary, replica);
+            if (missedWrites == 0) {
+                return List.of(full);
+            }
+            if (full.isEstimate()) {
+                testbed.print(primary.product(), PARTIAL, "omitted, because the full resync has not finished");
+                return List.of(full);
+            }
+            return List.of(full, partial(primary, replica));
+        }
+    }
+
+    private Result full(Node primary, Node replica) throws IOException, InterruptedException {
+        long fullResyncs = statistic(primary, "sync_full");
+        Usage ofPrimary = primary.usage();
+        Usage ofReplica = replica.usage();
+        long started = System.nanoTime();
+        new ReplicationPair(primary.server(), replica.server()).attach();
+        boolean isDone = await(replica, written(primary), started);
+        Result result = new Result(
+                FULL,
+                !isDone,
+                secondsSince(started),
+                data.keys().count() * (isDone ? 1 : progress(primary, replica)),
+                primary.usage().since(ofPrimary),
+                replica.usage().since(ofReplica));
+        if (statistic(primary, "sync_full") == fullResyncs) {
+            throw new IOException("the new replica did not get a full resync");
+        }
+        if (isDone) {
+            verify(primary, replica, data.keys().count());
+        }
+        return result;
+    }
+
+    /** Returns the share of a full resync that is done. Kvrocks does not report it, but copies the files. */
+    private static double progress(Node primary, Node replica) throws IOException {
+        if (!primary.product().isCairn()) {
+            double copied = Scratch.bytes(replica.server().directory(), "");
+            return Math.min(1, copied / Datasets.tableBytes(primary.server().directory()));
+        }
+        String percent = replica.server().info("replication", "master_sync_perc");
+        if (percent != null) {
+            return Double.parseDouble(percent) / 100;
+        }
+        if (number(replica.server(), "replication", "link_full_resyncs") == 0) {
+            throw new IOException("no full resync is in progress at the time limit");
+        }
+        return 1;
+    }
+
+    /** The time includes the restart, because a replica may apply writes before it answers clients. */
+    private Result partial(Node primary, Node replica) throws IOException, InterruptedException {
+        replica.server().kill();
+        long fullResyncs = statistic(primary, "sync_full");
+        long partialResyncs = statistic(primary, "sync_partial_ok");
+        long from = written(primary);
+        primary.complete(
+                clients,
+                missedWrites,
+                (sequence, random) -> data.kind().update(data.keys().scattered(sequence), random));
+        long to = written(primary);
+        Usage ofPrimary = primary.usage();
+        long started = System.nanoTime();
+        long startMillis = replica.server().start(primary.product().replicaOf(primary.server()));
+        boolean isDone = await(replica, to, started);
+        double share = isDone
+                ? 1
+                : (double) (number(replica.server(), "replication", "slave_repl_offset") - from) / (to - from);
+        Result result = new Result(
+                PARTIAL,
+                !isDone,
+                secondsSince(started),
+                missedWrites * Math.max(0, share),
+                primary.usage().since(ofPrimary),
+                replica.usage());
+        if (statistic(primary, "sync_full") != fullResyncs || statistic(primary, "sync_partial_ok") == partialResyncs) {
+            throw new IOException("the restarted replica did not get a partial resync");
+        }
+        testbed.print(primary.product(), "restart of the replica", "%,d ms of the partial resync", startMillis);
+        if (isDone) {
+            verify(primary, replica, missedWrites);
+        }
+        return result;
+    }
+
+    /** Returns whether the replica is connected and has applied an offset within the time limit. */
+    private boolean await(Node replica, long offset, long startedNanos) throws InterruptedException {
+        try (Jedis client = replica.server().client()) {
+            for (; !hasApplied(client.info("replication"), offset); Thread.sleep(POLL_MILLIS)) {
+                if (secondsSince(startedNanos) >= limitSeconds) {
+                    return false;
+                }
+            }
+            return true;
+        }
+    }
+
+    private static boolean hasApplied(String info, long offset) {
+        return info.contains("master_link_status:up")
+                && info.lines()
+                        .filter(line -> line.startsWith("slave_repl_offset:"))
+                        .anyMatch(line -> Long.parseLong(line.substring(line.indexOf(':') + 1)) >= offset);
+    }
+
+    /** Checks the number of keys, which Kvrocks does not maintain, and a sample of the first scattered keys. */
+    private void verify(Node primary, Node replica, long among) throws IOException {
+        long expected = data.keys().count();
+        long found = primary.product().isCairn() ? DiskLimit.keys(replica.server()) : expected;
+        if (found != expected) {
+            throw new IOException("the replica has " + found + " keys instead of " + expected);
+        }
+        List<byte[]> keys = LongStream.rangeClosed(0, SAMPLED_KEYS)
+                .mapToObj(i -> data.keys().scattered(i * (among - 1) / SAMPLED_KEYS))
+                .toList();
+        List<List<String>> originals = values(primary.server(), keys);
+        List<List<String>> copies = values(replica.server(), keys);
+        for (int i = 0; i < keys.size(); i++) {
+            if (copies.get(i).isEmpty() || !copies.get(i).equals(originals.get(i))) {
+                throw new IOException("the key " + text(keys.get(i)) + " is missing or differs on the replica");
+            }
+        }
+    }
+
+    /** Returns the strings of each value. They are sorted, because the order of fields may differ between nodes. */
+    private List<List<String>> values(ServerProcess server, List<byte[]> keys) {
+        try (Jedis client = server.client();
+                Pipeline pipeline = client.pipelined()) {
+            List<Response<Object>> replies = keys.stream()
+                    .map(data.kind()::read)
+                    .map(read -> pipeline.sendCommand(() -> read[0], Arrays.copyOfRange(read, 1, read.length)))
+                    .toList();
+            pipeline.sync();
+            return replies.stream()
+                    .map(reply -> Stream.ofNullable(reply.get())
+                            .flatMap(Resyncs::strings)
+                            .sorted()
+                            .toList())
+                    .toList();
+        }
+    }
+
+    private static Stream<String> strings(Object reply) {
+        return reply instanceof List<?> list
+                ? list.stream().flatMap(Resyncs::strings)
+                : Stream.of(text((byte[]) reply));
+    }
+
+    private static String text(byte[] bytes) {
+        return new String(bytes, StandardCharsets.ISO_8859_1);
+    }
+
+    private static long written(Node primary) {
+        return number(primary.server(), "replication", "master_repl_offset");
+    }
+
+    private static long statistic(Node primary, String field) {
+        return number(primary.server(), "stats", field);
+    }
+
+    private static double secondsSince(long startedNanos) {
+        return (System.nanoTime() - startedNanos) / 1e9;
+    }
+}

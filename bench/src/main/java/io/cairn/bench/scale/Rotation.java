@@ -1,0 +1,116 @@
+package io.cairn.bench.scale;
+
+import io.cairn.bench.process.Signal;
+import io.cairn.bench.report.Spread;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.IntStream;
+
+/**
+ * Nodes that are measured in alternating rounds. A node is suspended outside its turns, so that its compactions take
+ * neither another node's time nor unmeasured time. Closing the rotation closes the nodes.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+final class Rotation implements AutoCloseable {
+    private final Testbed testbed;
+    private final List<Node> nodes = new ArrayList<>();
+
+    /** The result of a turn. Its text starts with the rate, which the costs follow. */
+    interface Rate {
+        double perSecond();
+
+        /** Returns whether the rate was derived from the progress of unfinished work. */
+        default boolean isEstimate() {
+            return false;
+        }
+    }
+
+    /** What a node does while it is the only one that runs. */
+    @FunctionalInterface
+    interface Turn<T> {
+        T take(Node node) throws IOException, InterruptedException;
+    }
+
+    Rotation(Testbed testbed) {
+        this.testbed = testbed;
+    }
+
+    /** Takes over a running node. Ratios compare the first node with each of the others. */
+    void add(Node node) throws IOException, InterruptedException {
+        nodes.add(node);
+        Signal.STOP.send(node.server());
+    }
+
+    /** Gives each node a turn per round, and returns the results by node and round. */
+    <T> List<List<T>> run(int rounds, Turn<T> turn) throws IOException, InterruptedException {
+        List<List<T>> results = new ArrayList<>();
+        nodes.forEach(node -> results.add(new ArrayList<>()));
+        for (int round = 0; round < rounds; round++) {
+            for (int i = 0; i < nodes.size(); i++) {
+                int index = (round + i) % nodes.size();
+                Node node = nodes.get(index);
+                Signal.CONTINUE.send(node.server());
+                try {
+                    results.get(index).add(turn.take(node));
+                } catch (IOException e) {
+                    throw new IOException(node.product().name() + ": " + e.getMessage(), e);
+                }
+                Signal.STOP.send(node.server());
+            }
+        }
+        return results;
+    }
+
+    /** Prints each node's median round, which is the slower one of two, and the ratios of the rates per round. */
+    void print(String what, List<? extends List<? extends Rate>> results) {
+        for (int i = 0; i < nodes.size(); i++) {
+            List<Rate> sorted = new ArrayList<>(results.get(i));
+            sorted.sort(Comparator.comparingDouble(Rate::perSecond));
+            if (sorted.size() == 1) {
+                testbed.print(nodes.get(i).product(), what, "%s; one round", sorted.get(0));
+            } else if (!sorted.isEmpty()) {
+                testbed.print(
+                        nodes.get(i).product(),
+                        what,
+                        "%s; median of %d rounds from %,.0f to %,.0f/s",
+                        sorted.get((sorted.size() - 1) / 2),
+                        sorted.size(),
+                        sorted.get(0).perSecond(),
+                        sorted.get(sorted.size() - 1).perSecond());
+            }
+        }
+        for (int i = 1; i < nodes.size(); i++) {
+            if (!results.get(i).isEmpty()
+                    && results.get(i).size() == results.get(0).size()) {
+                String other = nodes.get(i).product().name();
+                testbed.print(
+                        nodes.get(0).product(), what, "ratio to %s: %s", other, ratio(results.get(0), results.get(i)));
+            }
+        }
+    }
+
+    private static String ratio(List<? extends Rate> own, List<? extends Rate> other) {
+        Spread ratio = Spread.of(IntStream.range(0, own.size())
+                .mapToDouble(
+                        round -> own.get(round).perSecond() / other.get(round).perSecond())
+                .toArray());
+        boolean isEstimate =
+                own.stream().anyMatch(Rate::isEstimate) || other.stream().anyMatch(Rate::isEstimate);
+        return String.format(Locale.ROOT, "%.2f (%.2f to %.2f)", ratio.median(), ratio.min(), ratio.max())
+                + (isEstimate ? ", ESTIMATED" : "");
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (!nodes.isEmpty()) {
+            Node last = nodes.remove(nodes.size() - 1);
+            try (last) {
+                close();
+            }
+        }
+    }
+}
