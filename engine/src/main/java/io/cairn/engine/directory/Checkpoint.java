@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 public final class Checkpoint implements Closeable {
     /** Files that are private to the process that has the row store open. */
     private static final Pattern PRIVATE_FILES =
-            Pattern.compile("LOG.*|LOCK|BOOT|HOT_ROWS.*|[0-9]+\\.log|image\\.parity");
+            Pattern.compile("LOG.*|LOCK|BOOT|HOT_ROWS.*|KEY_FILTER.*|[0-9]+\\.log|image\\.parity");
 
     private final Path path;
     private final RowView view;

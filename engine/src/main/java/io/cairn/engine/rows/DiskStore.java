@@ -51,6 +51,9 @@ public interface DiskStore extends RowStore {
     @Nullable
     BooleanSupplier yieldToRefill(int commands);
 
+    /** Whether the filter of all keys is in use. */
+    KeyFilterState keyFilterState();
+
     /** Returns a writer for the rows of a large new collection. */
     RowFiles newFiles();
 

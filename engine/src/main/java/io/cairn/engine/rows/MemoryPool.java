@@ -65,8 +65,13 @@ public final class MemoryPool {
     /** Registers memory that the caller is about to allocate, and waits until the row cache has made room for it. */
     public Lease lease(long leasedBytes) {
         Lease lease = count(() -> leasedBytes);
-        yielders.forEach(Runnable::run);
+        makeRoom();
         return lease;
+    }
+
+    /** Waits until the row cache has made room for a user that has grown. */
+    public void makeRoom() {
+        yielders.forEach(Runnable::run);
     }
 
     /** Registers a task that releases memory if the pool is overcommitted. */

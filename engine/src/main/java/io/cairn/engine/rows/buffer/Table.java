@@ -266,6 +266,31 @@ public final class Table {
         }
     }
 
+    /** Prefetches what {@link #mayContain} reads. The result is meaningless. */
+    int touchSlot(int hash) {
+        int[] table = slots;
+        return table.length == 0 ? 0 : table[hash & table.length - 1];
+    }
+
+    /** Whether a key with this hash may have an entry. It reads no record, so the records may be retired. */
+    boolean mayContain(int hash) {
+        int[] table = slots;
+        int mask = table.length - 1;
+        for (int at = hash & mask; table.length > 0; at = at + 1 & mask) {
+            int slot = (int) INTS.getAcquire(table, at);
+            if (slot == 0 || ((slot ^ hash) & ~mask) == 0) {
+                return slot != 0;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the full key of an entry, or null if it is deleted. Valid only once the table is no longer written. */
+    public byte @Nullable [] liveKey(int entry) {
+        int address = addresses[entry];
+        return records.rowLength(address) < 0 ? null : records.key(address);
+    }
+
     private boolean hasKey(int address, int namespace, byte[] key) {
         return family.hasNamespace()
                 ? (int) (records.word(address, 0) >>> Integer.SIZE) == namespace

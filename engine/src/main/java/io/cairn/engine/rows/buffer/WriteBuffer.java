@@ -190,6 +190,26 @@ public final class WriteBuffer {
         return value == null || value == RowChanges.DELETED ? row : value;
     }
 
+    /** Returns false only if {@link #find} would return null for every key in META with this hash. */
+    public boolean mayContainKey(int hash) {
+        Memtables now = memtables;
+        Memtable frozen = now.frozen;
+        return mayContainKey(now.active, hash) || (frozen != null && mayContainKey(frozen, hash));
+    }
+
+    private static boolean mayContainKey(Memtable memtable, int hash) {
+        return memtable.table(Family.META).mayContain(hash)
+                || memtable.table(Family.VALUES).mayContain(hash);
+    }
+
+    /** Prefetches most of what {@link #mayContainKey} reads. The result is meaningless. */
+    public int touchKey(int hash) {
+        Memtables now = memtables;
+        Memtable frozen = now.frozen;
+        return now.active.table(Family.META).touchSlot(hash)
+                + (frozen == null ? 0 : frozen.table(Family.META).touchSlot(hash));
+    }
+
     /**
      * Must see every row that is read from META, before it is cached or returned. A long one is from an earlier
      * release, and a writer cannot tell it from a joined row. From then on, heads are written even if they seem

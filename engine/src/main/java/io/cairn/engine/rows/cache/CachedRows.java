@@ -41,6 +41,11 @@ public final class CachedRows implements AutoCloseable {
         return caches[kind.ordinal()];
     }
 
+    /** The memory that the cache holds. */
+    public long bytes() {
+        return memory.bytes();
+    }
+
     /** The size to which the cache can currently grow. */
     public long capacityBytes() {
         return Math.min(maxBytes, memory.limitBytes());

@@ -41,7 +41,7 @@ public final class HotRows {
     /** Adds a row, unless it is an index node. */
     void add(RowCache.Kind kind, int hash) {
         if (kind != RowCache.Kind.NODES) {
-            words[KeyFilter.word(words.length, hash)] |= KeyFilter.bits(hash);
+            words[word(hash)] |= bits(hash);
             keys += kind == RowCache.Kind.METAS ? 1 : 0;
             elements += kind == RowCache.Kind.ELEMENTS ? 1 : 0;
         }
@@ -49,8 +49,18 @@ public final class HotRows {
 
     /** Whether the row with this hash was probably hot. */
     public boolean mayContain(int hash) {
-        long bits = KeyFilter.bits(hash);
-        return (words[KeyFilter.word(words.length, hash)] & bits) == bits;
+        long bits = bits(hash);
+        return (words[word(hash)] & bits) == bits;
+    }
+
+    private int word(int hash) {
+        return (int) (((hash & 0xFFFFFFFFL) * words.length) >>> 32);
+    }
+
+    /** Four bits, chosen from other parts of the hash than those that select the word. */
+    private static long bits(int hash) {
+        long mixed = hash * 0x9E3779B97F4A7C15L;
+        return 1L << (mixed >>> 58) | 1L << (mixed >>> 52) | 1L << (mixed >>> 46) | 1L << (mixed >>> 40);
     }
 
     /** The number of hot keys. */

@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntUnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -235,8 +236,8 @@ public final class RowCache implements CommitListener {
         return touch(hashes, count, null);
     }
 
-    /** Also prefetches the key filter, if there is one, for the hashes that are not cached. */
-    public int touch(int[] hashes, int count, @Nullable KeyFilter keys) {
+    /** Also runs a further prefetch, if there is one, for the hashes that are not cached. */
+    public int touch(int[] hashes, int count, @Nullable IntUnaryOperator uncached) {
         RowLog log = rows.log();
         int seen = 0;
         for (int i = 0; i < count; i++) {
@@ -259,8 +260,8 @@ public final class RowCache implements CommitListener {
                     break; // two records with one hash are rare
                 }
             }
-            if (keys != null && found == foundBefore) {
-                seen += keys.touch(hashes[i]);
+            if (uncached != null && found == foundBefore) {
+                seen += uncached.applyAsInt(hashes[i]);
             }
         }
         return seen + log.touch(positions, found);

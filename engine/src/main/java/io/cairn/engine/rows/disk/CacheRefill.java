@@ -3,7 +3,6 @@ package io.cairn.engine.rows.disk;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.HotRows;
-import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RowCache;
 import io.cairn.engine.rows.rocks.KeyRanges;
 import io.cairn.engine.rows.rocks.RocksDatabase;
@@ -16,7 +15,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.Lock;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -58,8 +56,6 @@ final class CacheRefill {
 
     private final RocksDatabase database;
     private final CachedRows cache;
-    private final KeyFilter filter;
-    private final Lock writing;
     private final Function<Predicate<Family>, CacheWarmer> warmers;
     private final CollectionQueue collections =
             new CollectionQueue(Runtime.getRuntime().maxMemory());
@@ -69,24 +65,17 @@ final class CacheRefill {
     private volatile int scanThreads = WarmupPace.THREADS;
     private long lastSaveMillis = Long.MIN_VALUE;
 
-    /**
-     * @param writing the lock that every commit holds
-     * @param warmers creates a warmer, given the column families whose scans are dispensable at any moment
-     */
+    /** @param warmers creates a warmer, given the column families whose scans are dispensable at any moment */
     CacheRefill(
             RocksDatabase database,
             Path directory,
             CachedRows cache,
-            KeyFilter filter,
-            Lock writing,
             Function<Predicate<Family>, CacheWarmer> warmers,
             MissThrottle misses) {
         this.misses = misses;
         this.database = database;
         this.hint = directory.resolve("HOT_ROWS");
         this.cache = cache;
-        this.filter = filter;
-        this.writing = writing;
         this.warmers = warmers;
     }
 
@@ -110,7 +99,7 @@ final class CacheRefill {
         }
     }
 
-    boolean isRunning() {
+    private boolean isRunning() {
         Thread running = thread;
         return running != null && running.isAlive();
     }
@@ -131,16 +120,15 @@ final class CacheRefill {
             return demand.isDispensable(family);
         });
         Thread loader = null;
-        boolean hasAllKeys = false;
         try {
             prepare(warmer);
             loader = started(() -> loadCollections(warmer, elements));
             boolean withValues = fits(Family.META, Family.VALUES);
             Consumer<byte[]> found = row -> collections.add(versionOfElements.applyAsLong(row));
-            hasAllKeys = fits(Family.META)
-                    && scan(Family.META, (from, to) -> warmer.keys(from, to, keys, filter, withValues, found));
+            if (fits(Family.META)) {
+                scan(Family.META, (from, to) -> warmer.keys(from, to, keys, withValues, found));
+            }
         } finally {
-            completeFilter(hasAllKeys);
             collections.keysEnded();
             if (loader != null) {
                 Threads.join(loader);
@@ -161,15 +149,6 @@ final class CacheRefill {
             // Further threads would only delay the JIT compiler, for whose code they are waiting.
             scanThreads = Math.min(scanThreads, Runtime.getRuntime().availableProcessors());
             misses.begin();
-        }
-    }
-
-    private void completeFilter(boolean hasAllKeys) {
-        writing.lock();
-        try {
-            filter.complete(hasAllKeys);
-        } finally {
-            writing.unlock();
         }
     }
 
@@ -241,8 +220,8 @@ final class CacheRefill {
                 && database.blobBytes(family) <= database.tuning().options().workBytes();
     }
 
-    private boolean scan(Family family, BiPredicate<byte[], byte @Nullable []> part) {
-        return scan(family, new byte[0], null, part);
+    private void scan(Family family, BiPredicate<byte[], byte @Nullable []> part) {
+        scan(family, new byte[0], null, part);
     }
 
     /** Scans a range in parallel parts, the last one on this thread, and returns whether all of them were completed. */

@@ -10,7 +10,6 @@ import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.HotRows;
-import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RowCache;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,10 +23,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Warms the row cache with keys, with the elements of each set, hash and sorted set, or with the rows that were hot
  * before. A sequential scan costs a tenth of the equivalent point lookups, and afterwards the caches can also prove
- * that a row is absent. {@link WarmupPace} sets its speed.
+ * that an element is absent. {@link WarmupPace} sets its speed.
  *
  * <p>Rows are added between commits, updated with any newer version from the write buffer. A scan that reports
- * success must have passed on every row, because the caches and the key filter then treat all others as absent.
+ * success must have passed on every row, because the cache then treats all other elements as absent.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -67,21 +66,14 @@ final class CacheWarmer {
     }
 
     /**
-     * Fills the cache and the key filter with a range of keys, and returns whether they received all of them.
+     * Fills the cache with a range of keys, and returns whether it received all of them.
      *
      * @param withValues whether to read the value rows too; otherwise only the heads of long rows are cached
      * @param found receives each row that is short enough to be cached
      */
-    boolean keys(
-            byte[] from,
-            byte @Nullable [] to,
-            RowCache cache,
-            KeyFilter filter,
-            boolean withValues,
-            Consumer<byte[]> found) {
+    boolean keys(byte[] from, byte @Nullable [] to, RowCache cache, boolean withValues, Consumer<byte[]> found) {
         return fill(Family.META, from, to, withValues, hash -> true, rows -> {
             for (RowCache.Row each : rows) {
-                filter.add(each.hash());
                 byte[] row = each.row();
                 if (row != null && row != TOO_LONG) {
                     found.accept(row);
@@ -94,14 +86,6 @@ final class CacheWarmer {
     /** Fills the cache with the hot rows of a range, and returns whether it received all of them. */
     boolean hotRows(Family family, byte[] from, byte @Nullable [] to, HotRows hot, RowCache cache) {
         return fill(family, from, to, family == Family.META, hot::mayContain, cache::refill);
-    }
-
-    /** Fills only the key filter, and returns whether it received all keys. */
-    boolean keys(KeyFilter filter) {
-        return fill(Family.META, new byte[0], null, false, hash -> true, rows -> {
-            rows.forEach(each -> filter.add(each.hash()));
-            return !filter.isDisabled();
-        });
     }
 
     /** Fills the cache with a range of elements, and returns whether it received all of them. */

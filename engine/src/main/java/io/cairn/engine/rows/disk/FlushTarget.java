@@ -23,8 +23,8 @@ import java.util.function.DoubleConsumer;
 import java.util.stream.Stream;
 
 /**
- * Adds flushed memtables and new SST files to RocksDB, and updates what depends on RocksDB's rows: the gaps that cursors
- * skip, the cached blocks of scores, the write rate that compaction allows, and the copies that a salvage needs.
+ * Adds flushed memtables and new SST files to RocksDB, and updates what depends on RocksDB's rows: the key filter, the gaps that
+ * cursors skip, the cached blocks of scores, the write rate that compaction allows, and the copies that a salvage needs.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -33,6 +33,7 @@ final class FlushTarget implements WriteBuffer.Target {
     private static final int NATIVE_COPIES = 3;
 
     private final SstIngester files;
+    private final KeyFilter keys;
     private final CompactionPacer pacer;
     private final ManifestCopy manifestCopy;
     private final StateCopy stateCopy;
@@ -47,6 +48,7 @@ final class FlushTarget implements WriteBuffer.Target {
 
     FlushTarget(
             SstIngester files,
+            KeyFilter keys,
             CompactionPacer pacer,
             ManifestCopy manifestCopy,
             StateCopy stateCopy,
@@ -55,6 +57,7 @@ final class FlushTarget implements WriteBuffer.Target {
             PendingCacheUpdates cacheUpdates,
             ScoreBlockLoader scoreBlocks) {
         this.files = files;
+        this.keys = keys;
         this.pacer = pacer;
         this.manifestCopy = manifestCopy;
         this.stateCopy = stateCopy;
@@ -83,7 +86,11 @@ final class FlushTarget implements WriteBuffer.Target {
         MemoryPool.Lease copies = pool.lease(NATIVE_COPIES * memtable.heapBytes());
         ingesting.lock();
         try {
-            files.flush(memtable, progress, () -> awaitSuccess(thread, task));
+            Runnable beforeDurable = () -> {
+                keys.sync();
+                awaitSuccess(thread, task);
+            };
+            keys.flush(memtable.table(Family.META), id -> files.flush(memtable, id, progress, beforeDurable));
             updateCopies();
         } catch (CorruptStoreException e) {
             throw backgroundErrors.recorded(e);
@@ -108,6 +115,7 @@ final class FlushTarget implements WriteBuffer.Target {
 
     /** Adds the rows of a table as a new SST file, bypassing the write buffer. */
     void add(Table table) {
+        table.family().requireNotMeta(); // its keys would bypass the key filter
         try {
             files.add(table);
         } finally {

@@ -6,11 +6,13 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.KeyFilterState;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowFiles;
+import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
@@ -82,7 +84,9 @@ public final class RocksRowStore implements DiskStore {
     private final BackgroundErrors backgroundErrors;
     private final FlushTarget target;
     private final WriteBuffer buffer;
+    private final StoredRows stored;
     private final StoreCaches caches;
+    private final KeyFilterKeeper keyFilter;
     private final RowReader reader;
     private final IdleCompactor idle;
     private final TableSizes tables;
@@ -99,8 +103,12 @@ public final class RocksRowStore implements DiskStore {
         this.manifestCopy = new ManifestCopy(database, directory);
         this.backgroundErrors = new BackgroundErrors(database, directory, options);
         StateCopy stateCopy = new StateCopy(database, directory);
+        KeyFilter keys = new KeyFilter(directory, files.flushId());
+        // Before the write buffer exists, which may flush rows from the journal at once.
+        keys.load(KeyFilterSizes.of(database.tuning().options()).maxLoadedBytes());
         this.target = new FlushTarget(
                 files,
+                keys,
                 pacer,
                 manifestCopy,
                 stateCopy,
@@ -112,8 +120,9 @@ public final class RocksRowStore implements DiskStore {
         this.idle = new IdleCompactor(database, writer, buffer, options);
         this.tables = new TableSizes(directory);
         this.compression = new CompressionStatistics(database, directory);
-        StoredRows stored = new StoredRows(database, buffer, target::gaps);
+        this.stored = new StoredRows(database, buffer, keys, target::gaps);
         this.caches = new StoreCaches(database, buffer, stored, directory, options, writing);
+        this.keyFilter = new KeyFilterKeeper(keys, database, files, directory, caches::rowCacheBytes);
         this.reader = new RowReader(database, buffer, stored, caches, options);
     }
 
@@ -155,6 +164,16 @@ public final class RocksRowStore implements DiskStore {
     /** The underlying database, for tests. */
     public RocksDB db() {
         return database.db();
+    }
+
+    /** Whether the key filter would answer a read of this key that misses the row cache, for tests. */
+    public boolean provesAbsent(int namespace, byte[] key) {
+        return stored.provesAbsent(RowHash.of(namespace, key), namespace, key);
+    }
+
+    /** Does the background work of the key filter on the calling thread, for tests. */
+    void maintainKeyFilter() {
+        keyFilter.maintain();
     }
 
     // ---- reads
@@ -230,6 +249,12 @@ public final class RocksRowStore implements DiskStore {
     public void refillCaches(ToLongFunction<byte[]> versionOfElements) {
         backgroundErrors.inService();
         caches.refill(versionOfElements);
+        keyFilter.start();
+    }
+
+    @Override
+    public KeyFilterState keyFilterState() {
+        return keyFilter.state();
     }
 
     @Override
@@ -522,6 +547,7 @@ public final class RocksRowStore implements DiskStore {
         target.stats(stats);
         reader.stats(stats);
         caches.stats(stats);
+        keyFilter.stats(stats);
         return stats;
     }
 
@@ -531,6 +557,7 @@ public final class RocksRowStore implements DiskStore {
         pacer.lift();
         files.suspendPacing();
         buffer.close();
+        keyFilter.close();
         if (!database.isClosed()) {
             target.updateCopies();
         }

@@ -9,7 +9,6 @@ import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.buffer.WriteBuffer;
-import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RangeCache;
 import io.cairn.engine.rows.cache.RangeCursor;
 import io.cairn.engine.rows.cache.RowCache;
@@ -19,6 +18,7 @@ import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntUnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +41,7 @@ final class RowReader {
     private final @Nullable RowCache metas;
     private final @Nullable RowCache elements;
     private final @Nullable RangeCache ranges;
-    private final KeyFilter keys;
+    private final IntUnaryOperator touchStored;
     private final ReadAhead ahead;
 
     /** Finding a cached head is wasted work if its value row must be read from disk, so both reads count as one. */
@@ -55,7 +55,7 @@ final class RowReader {
         this.metas = caches.of(Family.META);
         this.elements = caches.of(Family.ROWS);
         this.ranges = caches.ranges();
-        this.keys = caches.keys();
+        this.touchStored = stored::touchKey;
         this.ahead = new ReadAhead(database::warm, Math.min(AHEAD_BYTES_MAX, options.blockCacheBytes() / AHEAD_SHARE));
     }
 
@@ -89,7 +89,7 @@ final class RowReader {
                 metas.fillJoined(hash, namespace, key, SplitRow.head(row), row, stamp);
                 return fromCache(row);
             }
-        } else if (metas != null && keys.provesAbsent(hash)) {
+        } else if (stored.provesAbsent(hash, namespace, key)) {
             return null;
         }
         return mode.mayWait()
@@ -158,7 +158,7 @@ final class RowReader {
     }
 
     int touchMetas(int[] hashes, int count) {
-        return metas == null ? 0 : metas.touch(hashes, count, keys);
+        return metas == null ? 0 : metas.touch(hashes, count, touchStored);
     }
 
     int touchElements(long version, int[] hashes, int count) {
@@ -180,7 +180,7 @@ final class RowReader {
         if (cached != RowCache.MISS) {
             return fromCache(cached);
         }
-        if (family == Family.META && keys.provesAbsent(hash)) {
+        if (family == Family.META && stored.provesAbsent(hash, namespace, key)) {
             return null;
         }
         int stamp = cache.stamp(hash);

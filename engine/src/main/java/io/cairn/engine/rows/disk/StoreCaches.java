@@ -7,7 +7,6 @@ import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.CommitListener;
-import io.cairn.engine.rows.cache.KeyFilter;
 import io.cairn.engine.rows.cache.RandomKeys;
 import io.cairn.engine.rows.cache.RangeCache;
 import io.cairn.engine.rows.cache.RowCache;
@@ -25,7 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The caches of a store: the row cache, the range cache, the key filter and the key samples. This class sizes them,
+ * The caches of a store: the row cache, the range cache and the key samples. This class sizes them,
  * keeps them in sync with commits and dropped ranges, and starts the scans that fill them.
  *
  * <p><i>Thread-safe.</i>
@@ -34,20 +33,15 @@ final class StoreCaches {
     /** The divisor of the row cache size, or of a smaller heap, that gives the size of the range cache on the heap. */
     private static final int RANGES_SHARE = 8;
 
-    /** The divisor that gives the size of the key filter in the same way. */
-    private static final int KEYS_SHARE = 16;
-
     /** A smaller size disables the row cache. */
     private static final long MIN_CACHE_BYTES = 1 << 10;
 
-    private final RocksDatabase database;
     private final Lock writing;
     private final @Nullable CachedRows rows;
     private final @Nullable RowCache metas;
     private final @Nullable RowCache elements;
     private final @Nullable RowCache nodes;
     private final @Nullable RangeCache ranges;
-    private final KeyFilter keys;
     private final RandomKeys randomKeys = new RandomKeys();
 
     /** The caches above that are notified of a commit under its lock, and those that are notified afterwards. */
@@ -55,7 +49,6 @@ final class StoreCaches {
 
     private final CommitListener[] rowCaches;
 
-    private final KeyFilterRebuilder keysRebuilder;
     private final MissThrottle misses;
     private final @Nullable CacheRefill refill;
 
@@ -67,7 +60,6 @@ final class StoreCaches {
             Path directory,
             RocksOptions options,
             Lock writing) {
-        this.database = database;
         this.writing = writing;
         long cacheBytes = options.rowCacheBytes() < MIN_CACHE_BYTES ? 0 : options.rowCacheBytes();
         this.rows = cacheBytes > 0 ? CachedRows.open(cacheBytes, options.pool()) : null;
@@ -76,17 +68,14 @@ final class StoreCaches {
         this.nodes = rows == null ? null : rows.of(RowCache.Kind.NODES);
         long rangeBytes = Math.min(cacheBytes, MemoryBudget.spareHeapBytes()) / RANGES_SHARE;
         this.ranges = cacheBytes > 0 ? new RangeCache(rangeBytes) : null;
-        long filterBytes = Math.min(cacheBytes, Runtime.getRuntime().maxMemory()) / KEYS_SHARE;
-        this.keys = new KeyFilter(filterBytes, !buffer.hasRows(Family.META) && !database.hasRows(Family.META));
         Function<Predicate<Family>, CacheWarmer> warmers = isDispensable -> new CacheWarmer(
                 (family, from, to) -> stored.cursor(family, from, to, ReadOptions.DISK_ONCE),
                 buffer,
                 writing,
                 new WarmupPace(database, isDispensable));
-        this.keysRebuilder = new KeyFilterRebuilder(keys, writing, () -> warmers.apply(family -> false));
         this.misses = new MissThrottle(database.reads()::isSlow);
-        this.refill = rows == null ? null : new CacheRefill(database, directory, rows, keys, writing, warmers, misses);
-        this.listeners = present(randomKeys, keys, ranges);
+        this.refill = rows == null ? null : new CacheRefill(database, directory, rows, warmers, misses);
+        this.listeners = present(randomKeys, ranges);
         this.rowCaches = present(metas, elements, nodes);
     }
 
@@ -117,8 +106,9 @@ final class StoreCaches {
         return ranges;
     }
 
-    KeyFilter keys() {
-        return keys;
+    /** The memory that the row cache holds. */
+    long rowCacheBytes() {
+        return rows == null ? 0 : rows.bytes();
     }
 
     MissThrottle misses() {
@@ -149,9 +139,6 @@ final class StoreCaches {
         if (cache != null) {
             cache.ended(range);
         }
-        if (range.family() == Family.META) {
-            betweenCommits(keys::namespaceDropped);
-        }
     }
 
     /** Starts warming the caches in the background, unless that has been started before. */
@@ -168,13 +155,12 @@ final class StoreCaches {
         }
     }
 
-    /** Does the periodic work: compares the store's size with the cache, saves the hot rows, rebuilds the key filter. */
+    /** Does the periodic work: compares the store's size with the cache, and saves the hot rows. */
     void maintain(long nowMillis) {
         if (refill != null && rows != null) {
             rows.storeFits(refill.fitsCompletely());
             refill.saveIfDue(nowMillis);
         }
-        keysRebuilder.startIfOutdated(database.estimatedRows(Family.META), () -> refill != null && refill.isRunning());
     }
 
     /** Saves the list of hot rows for the next start. The store must still be open. */
@@ -204,7 +190,6 @@ final class StoreCaches {
 
     /** Waits for the scans in progress, and releases the memory. The store must be closed. */
     void close() {
-        keysRebuilder.close();
         if (refill != null) {
             refill.close();
         }

@@ -20,13 +20,25 @@ import org.jspecify.annotations.Nullable;
 final class StoredRows {
     private final RocksDatabase database;
     private final WriteBuffer buffer;
+    private final KeyFilter keys;
     private final Function<Family, Gaps> gaps;
 
     /** @param gaps returns the key ranges in which RocksDB has no live rows */
-    StoredRows(RocksDatabase database, WriteBuffer buffer, Function<Family, Gaps> gaps) {
+    StoredRows(RocksDatabase database, WriteBuffer buffer, KeyFilter keys, Function<Family, Gaps> gaps) {
         this.database = database;
         this.buffer = buffer;
+        this.keys = keys;
         this.gaps = gaps;
+    }
+
+    /** Whether a key certainly has no row in META. The order matters: a flush moves keys from the buffer to the filter. */
+    boolean provesAbsent(int hash, int namespace, byte[] key) {
+        return !buffer.mayContainKey(hash) && keys.provesAbsent(namespace, key);
+    }
+
+    /** Prefetches what {@link #provesAbsent} reads. The result is meaningless. */
+    int touchKey(int hash) {
+        return buffer.touchKey(hash) + keys.touch(hash);
     }
 
     /** Returns the key's row, or null if it has none. */

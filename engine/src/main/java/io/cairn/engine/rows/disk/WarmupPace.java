@@ -51,6 +51,11 @@ final class WarmupPace {
                 rows, rowBytes, Stopwatch.nanos() - startNanos, database.reads().isSlowAndBusy());
     }
 
+    /** The pause of a single scan that saves more CPU time than it takes, and therefore yields only the disk. */
+    long diskPauseNanos(int rows, long rowBytes) {
+        return pauseNanos(rows, rowBytes, 0, database.reads().isSlowAndBusy()) / THREADS;
+    }
+
     static long pauseNanos(int rows, long rowBytes, long elapsedNanos, boolean yieldsDisk) {
         double forDisk = yieldsDisk ? 1e9 * THREADS * rows * rowBytes / YIELDING_BYTES_PER_SECOND : 0;
         long forCpu = elapsedNanos > FULL_SPEED_NANOS ? rows * NANOS_PER_ROW : 0;

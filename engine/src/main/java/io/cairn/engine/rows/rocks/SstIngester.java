@@ -57,7 +57,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   SYSTEM   FF 'n' 00*7   intent record: see FlushFile
- *            FF FF 'f'     last flushed journal frame (8 bytes)
+ *            FF FF 'f'     last flushed journal frame (8 bytes), flush ID (8 bytes)
  * </pre>
  *
  * <p>Releases that do not know the intent record reject a store that has one, because they expect two such keys or
@@ -66,6 +66,9 @@ import org.slf4j.LoggerFactory;
  * <p>Only one memtable is flushed at a time. <i>Thread-safe.</i>
  */
 public final class SstIngester {
+    /** The {@link #flushId} of a store that has none. */
+    public static final long NO_FLUSH_ID = 0;
+
     private static final Logger LOG = LoggerFactory.getLogger(SstIngester.class);
     static final byte[] INTENT = {-1, 'n', 0, 0, 0, 0, 0, 0, 0};
     private static final byte[] FLUSHED = {-1, -1, 'f'};
@@ -125,6 +128,36 @@ public final class SstIngester {
         return row == null ? 0 : ByteBuffer.wrap(row).getLong();
     }
 
+    /**
+     * The ID that the last flush has stored with its rows, which identifies the set of keys in RocksDB. A bulk load stores
+     * none. The ID shares a row with the flushed frame, so the flush of a release that does not know it removes it.
+     */
+    public long flushId() {
+        byte[] row = database.get(Family.SYSTEM, FLUSHED, ReadOptions.DISK);
+        return row == null || row.length < 2 * Long.BYTES
+                ? NO_FLUSH_ID
+                : ByteBuffer.wrap(row).getLong(Long.BYTES);
+    }
+
+    /** Durably sets the {@link #flushId}. No flush may be in progress or incomplete. */
+    public void storeFlushId(long flushId) {
+        byte[] row = flushedRow(flushedFrame(), flushId);
+        database.work("write rows", db -> {
+            try (WriteBatch batch = new WriteBatch()) {
+                batch.put(database.handle(Family.SYSTEM), FLUSHED, row);
+                writer.write(batch);
+            }
+            writer.flush();
+        });
+    }
+
+    private static byte[] flushedRow(long frame, long flushId) {
+        return ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(frame)
+                .putLong(flushId)
+                .array();
+    }
+
     /** The total size of all files written so far. */
     public long writtenBytes() {
         return writtenBytes.get();
@@ -152,7 +185,7 @@ public final class SstIngester {
      *
      * @param beforeDurable runs after the files are written, and before RocksDB receives any row
      */
-    public void flush(Memtable memtable, DoubleConsumer progress, Runnable beforeDurable) {
+    public void flush(Memtable memtable, long flushId, DoubleConsumer progress, Runnable beforeDurable) {
         long bytes = 0;
         for (Family family : Family.values()) {
             bytes += filesOf(family).isEmpty() ? memtable.table(family).bytes() : 0;
@@ -168,12 +201,7 @@ public final class SstIngester {
                     write(table, memtable.dropped(), batch, done);
                 }
                 ColumnFamilyHandle system = database.handle(Family.SYSTEM);
-                batch.put(
-                        system,
-                        FLUSHED,
-                        ByteBuffer.allocate(Long.BYTES)
-                                .putLong(memtable.lastFrame())
-                                .array());
+                batch.put(system, FLUSHED, flushedRow(memtable.lastFrame(), flushId));
                 if (!completeFiles.isEmpty()) {
                     LocalFiles.sync(directory);
                     batch.put(system, INTENT, FlushFile.encode(completeFiles));

@@ -15,6 +15,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.StorageException;
@@ -159,7 +160,7 @@ class CacheUpdateTest {
         assertEquals(2, read(batch(), "b"));
     }
 
-    /** The key filter asserts that a replaced key exists, which stands in for running out of memory. */
+    /** The range cache fails at a version that is null, which stands in for running out of memory. */
     @Test
     void theRowCacheGetsABatchAtWhichAnotherCacheFails(@TempDir Path other) {
         byte[] key = bytes("a");
@@ -171,8 +172,8 @@ class CacheUpdateTest {
             store.write(rows);
             rows.clear();
             rows.putMeta(hash, 0, key, row(2, SHORT));
-            rows.replaceMeta(KeyHash.of(0, bytes("unknown")), 0, bytes("unknown"), row(2, SHORT));
-            assertThrows(AssertionError.class, () -> store.write(rows));
+            ((BatchRows) rows).ended().add(null);
+            assertThrows(NullPointerException.class, () -> store.write(rows));
             store.awaitRowCache();
             assertEquals(2, number(store.meta(hash, 0, key, ReadOptions.DISK)));
         }

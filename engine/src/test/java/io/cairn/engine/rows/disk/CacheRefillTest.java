@@ -54,6 +54,7 @@ class CacheRefillTest {
             assertArrayEquals(value(i), meta(i, ReadOptions.DISK));
             assertArrayEquals(value(i), store.get(Family.ROWS, element(i), ReadOptions.DISK));
         }
+        store.maintainKeyFilter();
         assertNull(meta(count, ReadOptions.MEMORY));
         assertNull(store.get(Family.ROWS, element(count), ReadOptions.MEMORY));
         assertEquals(0, store.stats().get("element_cache_misses"));

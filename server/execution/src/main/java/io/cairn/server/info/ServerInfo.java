@@ -17,6 +17,7 @@ import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.LatencyHistogram;
 import io.cairn.server.stats.Rates;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -309,7 +310,8 @@ public final class ServerInfo {
             fields.add("rows_durable", keyspace.store() instanceof DiskStore ? 1 : 0);
             Map<String, Long> stats = keyspace.store().stats();
             stats.forEach((name, value) -> fields.add("rows_" + name, value));
-            if (keyspace.store() instanceof DiskStore) {
+            if (keyspace.store() instanceof DiskStore disk) {
+                fields.add("key_filter_state", disk.keyFilterState().name().toLowerCase(Locale.ROOT));
                 long compressed = stats.getOrDefault("compressed_bytes", 0L);
                 double ratio = compressed == 0 ? 1 : (double) stats.getOrDefault("uncompressed_bytes", 0L) / compressed;
                 fields.add("rows_compression_ratio", InfoValues.decimal(ratio, 2));

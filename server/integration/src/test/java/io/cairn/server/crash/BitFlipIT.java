@@ -78,7 +78,7 @@ final class BitFlipIT {
         WAL_SIDE(".*[.]side"),
         WAL_IDENTITY(".*/identity"),
         CURRENT("CURRENT"),
-        OTHER("(.*/)?(BOOT|HOT_ROWS|IDENTITY|OPTIONS-[0-9]+|buffer-[0-9]+|KNOWN-FILES|SCRUB|EVICTION)"),
+        OTHER("(.*/)?(BOOT|HOT_ROWS|KEY_FILTER|IDENTITY|OPTIONS-[0-9]+|buffer-[0-9]+|KNOWN-FILES|SCRUB|EVICTION)"),
         IMAGE(".*/image"),
         WAL_OF_IMAGE(".*/(wal/.*|image[.]parity)");
 
