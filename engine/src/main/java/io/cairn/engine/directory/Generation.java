@@ -1,5 +1,6 @@
 package io.cairn.engine.directory;
 
+import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.DialectUsage;
 import io.cairn.engine.keyspace.state.Divergence;
@@ -202,6 +203,9 @@ public final class Generation implements Closeable {
         Path directory = data.generation(name);
         keyspace.divergence(new Divergence(
                 directory.resolve(Divergence.FILE), new ValkeyIds(directory.resolveSibling(ValkeyIds.FILE))));
+        if (keyspace.store() instanceof DiskStore) {
+            keyspace.hints(HintLog.open(directory.resolve(HintLog.DIRECTORY), wal));
+        }
         RollbackPoints points =
                 keyspace.store() instanceof DiskStore ? new RollbackPoints(data.rollbackPoints(name)) : null;
         if (points != null) {

@@ -3,6 +3,7 @@ package io.cairn.engine.maintenance;
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.rows.DiskStore;
@@ -68,6 +69,10 @@ final class WalRetentionTask {
             wal.floor(keyspace.durableOffset());
         }
         retain(keyspace, wal);
+        HintLog hints = keyspace.hints();
+        if (hints != null) {
+            hints.retain();
+        }
     }
 
     /** Counts only applied WAL bytes. A flush would not persist the unapplied ones, and retention keeps them anyway. */

@@ -6,7 +6,10 @@ import io.cairn.engine.keyspace.batch.BatchTooLargeException;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.batch.SlotControlRecord;
+import io.cairn.engine.keyspace.hint.Hint;
+import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.keyspace.state.Divergence;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
@@ -99,7 +102,7 @@ public final class CommandApplier {
     /** The heap overhead of a queued command, and of each of its arguments. */
     private static final int ARGUMENT_BYTES = 24;
 
-    private record Queued(int db, byte[][] args) {}
+    private record Queued(int db, byte[][] args, @Nullable Hint hint) {}
 
     private final CommittableBatch batch;
     private final CommandExecutor executor;
@@ -113,6 +116,7 @@ public final class CommandApplier {
     private LongFunction<JsonDialect> dialects;
     private @Nullable CommandPrefetcher prefetcher;
     private @Nullable CommandLookahead lookahead;
+    private @Nullable ReplayHints hints;
     private long runNanos; // when the last command of the current run ended; 0 outside a run
     private int appliedDb;
     private long decoded; // position after the last decoded byte
@@ -146,13 +150,20 @@ public final class CommandApplier {
         return this;
     }
 
+    /** Uses the hints of a keyspace. The stream must be its WAL. */
+    void useHintsOf(Keyspace keyspace) {
+        HintLog log = keyspace.hints();
+        hints = log == null ? null : new ReplayHints(keyspace, log, applied);
+    }
+
     /**
      * Returns the reader from which the caller must get the commands that it passes to {@link #take}. The rows of later
      * commands are then prefetched from main memory, and by a {@link CommandPrefetcher} from disk.
      */
     public CommandLookahead lookAhead(WalCommands reader) {
         CommandLookahead commands = new CommandLookahead(reader, batch.context(), executor);
-        prefetcher = new CommandPrefetcher(batch.context(), executor, commands::upcoming);
+        prefetcher = new CommandPrefetcher(
+                batch.context(), executor, commands::upcoming, end -> hints != null && hints.expects(end));
         lookahead = commands;
         return commands;
     }
@@ -212,16 +223,20 @@ public final class CommandApplier {
         if (lookahead != null && lookahead.isFirstOfGroup()) {
             runNanos = 0; // decoding is no part of a command's duration
         }
+        while (hints != null && !stream.isWithinUnit() && hints.beginsAt(applied)) {
+            commit(nowMillis);
+            hints.admit();
+        }
         String checkId = null;
         switch (stream.advance(args)) {
             case SELECT, MULTI, EXEC, NONE -> {}
             case PING -> checkId = stream.isWithinUnit() ? null : CheckMarker.id(args);
             case REPLCONF -> {
                 if (!stream.isWithinUnit()) {
-                    unit.add(new Queued(stream.db(), args));
+                    unit.add(new Queued(stream.db(), args, null));
                 }
             }
-            case OTHER -> queue(args);
+            case OTHER -> queue(args, end);
         }
         if (prefetcher != null && prefetcher.advance(end, stream.db())) {
             commit(nowMillis); // clients may be waiting for the locks of the batch
@@ -246,12 +261,12 @@ public final class CommandApplier {
         }
     }
 
-    private void queue(byte[][] args) {
+    private void queue(byte[][] args, long end) {
         unitBytes += 2 * ARGUMENT_BYTES;
         for (byte[] arg : args) {
             unitBytes += ARGUMENT_BYTES + arg.length;
         }
-        unit.add(new Queued(stream.db(), args));
+        unit.add(new Queued(stream.db(), args, hints == null ? null : hints.take(end)));
     }
 
     /** Returns the heap that the current unit may still use. A primary must replay whatever it has accepted. */
@@ -408,10 +423,12 @@ public final class CommandApplier {
             }
             Queued command = unit.get(i);
             CommittableBatch.Mark before = unit.size() == 1 ? ofUnit : batch.mark();
+            boolean hasPlaceholder = false; // if the command were skipped, the next one would see it
             try {
                 requireDatabase(command.db());
                 if (!SlotControlRecord.isOne(command.args())) {
                     batch.mode().replays(dialects.apply(applied));
+                    hasPlaceholder = useHint(command);
                     call(command);
                     compareWithPrimary(command.args(), end);
                 } else if (SlotControlRecord.isOfLost(command.args())) {
@@ -424,7 +441,7 @@ public final class CommandApplier {
             } catch (StorageException | WouldBlockException e) {
                 throw e; // the engine's own failure, not the command's
             } catch (UnexecutableException e) {
-                if (!e.isKnown() || !skipsErrors() || !mayBlock) { // a skip is recorded on disk
+                if (!e.isKnown() || !skipsErrors() || hasPlaceholder || !mayBlock) { // a skip is recorded on disk
                     throw new UnitFailedException(applied, command.args(), e);
                 }
                 batch.rollback(before);
@@ -444,6 +461,11 @@ public final class CommandApplier {
         batch.replayed(end, stream.db()); // per unit, so that any commit of the batch includes the offset
     }
 
+    private boolean useHint(Queued command) {
+        Hint hint = command.hint();
+        return hint != null && hints != null && hints.use(hint, batch, command.db(), command.args());
+    }
+
     private void call(Queued command) {
         if (runNanos == 0) {
             executor.execute(batch, command.db(), command.args());
@@ -456,6 +478,7 @@ public final class CommandApplier {
     private int prefetchUnit(int from) {
         int to = Math.min(unit.size(), from + CommandPrefetcher.MAX_COMMANDS);
         unitPrefetcher.loadAll(unit.subList(from, to).stream()
+                .filter(command -> command.hint() == null)
                 .map(command -> executor.dryRun(command.db(), command.args()))
                 .filter(Objects::nonNull)
                 .toList());

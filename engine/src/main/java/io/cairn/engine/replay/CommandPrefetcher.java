@@ -11,7 +11,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Looks ahead in a command stream and loads the rows of the next commands in parallel, while the earlier ones execute.
@@ -35,14 +37,19 @@ public final class CommandPrefetcher {
     /** The approximate CPU time of a dry run on cached rows, including the handover to another thread. */
     private static final long DRY_RUN_NANOS = 10_000;
 
+    /** The approximate CPU time of decoding a command and finding its hint. */
+    private static final long HINTED_NANOS = 1000;
+
     private static final long MAX_CREDIT_NANOS = MAX_COMMANDS * DRY_RUN_NANOS;
     private static final long MAX_COMMAND_BYTES = 512 << 10;
 
-    private record Started(long end, Prefetch prefetch) {}
+    /** A command in the window. It has no prefetch if a hint replaces its read. */
+    private record Started(long end, @Nullable Prefetch prefetch) {}
 
     private final RowPrefetcher prefetcher;
     private final CommandExecutor executor;
     private final Supplier<ByteBuffer> upcoming;
+    private final LongPredicate hasHint;
     private final Deque<Started> window = new ArrayDeque<>();
     private final AtomicLong creditNanos = new AtomicLong();
     private long creditedNanos = -1; // the part of this thread's read time that has been credited; -1 before first use
@@ -56,6 +63,13 @@ public final class CommandPrefetcher {
      * @param upcoming returns the reader's buffer, positioned after the last decoded command; it is not modified
      */
     public CommandPrefetcher(EngineContext context, CommandExecutor executor, Supplier<ByteBuffer> upcoming) {
+        this(context, executor, upcoming, end -> false);
+    }
+
+    /** Creates a prefetcher that leaves out the commands whose end positions {@code hasHint} accepts. */
+    CommandPrefetcher(
+            EngineContext context, CommandExecutor executor, Supplier<ByteBuffer> upcoming, LongPredicate hasHint) {
+        this.hasHint = hasHint;
         this.prefetcher = new RowPrefetcher(context);
         this.executor = executor;
         this.upcoming = upcoming;
@@ -79,7 +93,8 @@ public final class CommandPrefetcher {
             extend(end, db);
         }
         for (Started next = window.peek(); next != null && next.end() <= end; next = window.peek()) {
-            if (!next.prefetch().isDone()) {
+            Prefetch prefetch = next.prefetch();
+            if (prefetch != null && !prefetch.isDone()) {
                 return true;
             }
             window.remove();
@@ -90,7 +105,10 @@ public final class CommandPrefetcher {
     /** Waits for the rows of the commands up to a position. */
     public void await(long end) {
         for (Started next = window.peek(); next != null && next.end() <= end; next = window.peek()) {
-            window.remove().prefetch().await();
+            Prefetch prefetch = window.remove().prefetch();
+            if (prefetch != null) {
+                prefetch.await();
+            }
         }
     }
 
@@ -126,7 +144,11 @@ public final class CommandPrefetcher {
     }
 
     private void add(byte[][] args, long end) {
-        if (windowState.advance(args) == ControlCommand.OTHER) {
+        boolean isData = windowState.advance(args) == ControlCommand.OTHER;
+        if (isData && hasHint.test(end)) {
+            creditNanos.addAndGet(-HINTED_NANOS);
+            window.add(new Started(end, null));
+        } else if (isData) {
             creditNanos.addAndGet(-DRY_RUN_NANOS);
             DryRun run = executor.dryRun(windowState.db(), args);
             if (run != null) {

@@ -44,6 +44,7 @@ public final class Replay implements Closeable {
         long from = keyspace.state().offset();
         this.applier = new CommandApplier(
                 batch, executor, control, from, keyspace.state().streamDb());
+        applier.useHintsOf(keyspace);
         Wal wal = Wal.require(keyspace.wal());
         this.clock = wal.clock();
         this.reader = WalCommands.of(wal.reader(from));

@@ -2,6 +2,7 @@ package io.cairn.engine.replay;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.keyspace.state.DialectHistory;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.StorageException;
@@ -78,6 +79,16 @@ public final class ReplicaWalWriter {
         if (copy == null) {
             applier.wake();
         }
+    }
+
+    /** Stores an encoded block of hints for commands that have been appended. An invalid one is ignored. */
+    public void hints(byte[] block) {
+        context.shared(() -> {
+            HintLog hints = current().hints();
+            if (hints != null) {
+                hints.receive(block);
+            }
+        });
     }
 
     private void log(Keyspace keyspace, Runnable append) {

@@ -29,6 +29,9 @@ public interface DiskStore extends RowStore {
     /** Completes {@link #writeExceptRowCache}. Call it after a failure too; it does nothing if no row was written. */
     void updateRowCache(RowBatch batch);
 
+    /** Whether the rows were too large for the row cache when that was last checked, which is about once per second. */
+    boolean exceedsRowCache();
+
     /** Waits until the row cache has all batches that have been written. */
     void awaitRowCache();
 

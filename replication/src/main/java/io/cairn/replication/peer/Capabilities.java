@@ -78,6 +78,12 @@ public final class Capabilities {
     /** The start of the answers to {@link #HEARTBEATS} and to a heartbeat. */
     public static final String HEARTBEAT = "HEARTBEAT ";
 
+    /** The replica accepts the message {@link #HINTS} in the stream. It counts only together with {@link #HEARTBEATS}. */
+    public static final String REPLAY_HINTS = "replay-hints";
+
+    /** The start of a message with a {@link io.cairn.engine.keyspace.hint.HintBlock} in Base64. */
+    public static final String HINTS = "HINTS ";
+
     private Capabilities() {}
 
     /** Returns the newest of this release's types that another node supports, given the code that it has announced. */

@@ -3,11 +3,7 @@ package io.cairn.replication.primary;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.Silence;
-import io.cairn.wal.Wal;
-import java.io.IOException;
 import java.util.function.LongSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Answers the {@linkplain Capabilities#HEARTBEATS heartbeats} of one replica, and notices when they stop.
@@ -18,28 +14,19 @@ import org.slf4j.LoggerFactory;
  * <p><i>Confined to the connection's thread.</i>
  */
 final class FeedHeartbeats {
-    private static final Logger LOG = LoggerFactory.getLogger(FeedHeartbeats.class);
-    private static final long LOOKAHEAD_BYTES = 512 << 10;
-
     private final PeerChannel peer;
-    private final Wal wal;
+    private final RecordBoundaries boundaries;
     private final LongSupplier newestOffset;
     private final Silence silence = new Silence();
     private long timeoutMillis; // 0 until the first heartbeat
     private long token;
     private boolean isPending;
-    private long boundary = -1; // the furthest record boundary that is known
 
     /** @param newestOffset supplies the offset that a replica must reach to have all writes */
-    FeedHeartbeats(PeerChannel peer, Wal wal, LongSupplier newestOffset) {
+    FeedHeartbeats(PeerChannel peer, RecordBoundaries boundaries, LongSupplier newestOffset) {
         this.peer = peer;
-        this.wal = wal;
+        this.boundaries = boundaries;
         this.newestOffset = newestOffset;
-    }
-
-    /** Declares where the stream begins, which is between two commands. */
-    void beginAt(long position) {
-        boundary = position;
     }
 
     /** Records a heartbeat. One answer serves all that are pending. */
@@ -63,25 +50,12 @@ final class FeedHeartbeats {
         if (!isPending) {
             return Long.MAX_VALUE;
         }
-        if (boundary < position) {
-            boundary = boundaryNear(position);
-        }
-        if (boundary != position) {
-            return boundary > position ? boundary - position : LOOKAHEAD_BYTES;
+        long distance = boundaries.distanceFrom(position);
+        if (distance > 0) {
+            return distance;
         }
         isPending = false;
         peer.send("+" + Capabilities.HEARTBEAT + token + " " + newestOffset.getAsLong() + "\r\n");
         return Long.MAX_VALUE;
-    }
-
-    /** Returns a boundary soon after a position, or one before it if the position is within a large record. */
-    private long boundaryNear(long position) {
-        long end = wal.replicable();
-        try {
-            return end - position <= LOOKAHEAD_BYTES ? end : wal.boundaryBefore(position + LOOKAHEAD_BYTES);
-        } catch (IOException e) {
-            LOG.debug("cannot find a record boundary; the heartbeat waits for the end of the WAL", e);
-            return end;
-        }
     }
 }

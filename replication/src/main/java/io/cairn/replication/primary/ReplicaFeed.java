@@ -2,6 +2,8 @@ package io.cairn.replication.primary;
 
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.hint.HintLog;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.TypeUsage;
 import io.cairn.replication.peer.ApplyLag;
 import io.cairn.replication.peer.BriefWait;
@@ -80,7 +82,10 @@ public final class ReplicaFeed {
     private volatile boolean isCorrupt;
     private volatile boolean canLead; // according to its last acknowledgement
     private volatile boolean isBehind;
+    private final RecordBoundaries boundaries;
     private final FeedHeartbeats heartbeats;
+    private final @Nullable HintLog hintLog;
+    private @Nullable FeedHints hints;
     private final ApplyLag applyLag = new ApplyLag();
     private volatile long lastReceivedMillis;
     private long sentPosition; // WAL position up to which data was queued for sending
@@ -97,14 +102,16 @@ public final class ReplicaFeed {
     private long caughtUpOffset = -1; // the offset to acknowledge for the full resync to count as successful
     private final long startedMillis;
 
-    ReplicaFeed(ReplicaFeeds feeds, PeerChannel peer, ReplicaHello hello, Wal wal, TypeUsage types, long nowMillis) {
+    ReplicaFeed(ReplicaFeeds feeds, PeerChannel peer, ReplicaHello hello, Wal wal, Keyspace keyspace, long nowMillis) {
         this.feeds = feeds;
         this.peer = peer;
         this.hello = hello;
         this.wal = wal;
-        this.types = types;
+        this.types = keyspace.types();
+        this.hintLog = hello.replayHints() ? keyspace.hints() : null;
+        this.boundaries = new RecordBoundaries(wal);
         this.dialectSupport = new DialectSupport(hello);
-        this.heartbeats = new FeedHeartbeats(peer, wal, feeds::newestOffset);
+        this.heartbeats = new FeedHeartbeats(peer, boundaries, feeds::newestOffset);
         this.newestType = hello.newestType();
         this.lastReceivedMillis = nowMillis;
         this.keepaliveMillis = nowMillis;
@@ -254,7 +261,8 @@ public final class ReplicaFeed {
         caughtUpOffset = caughtUpOffset < 0 ? caughtUpOffset : wal.end();
         reader = opened;
         sentPosition = position;
-        heartbeats.beginAt(position);
+        boundaries.beginAt(position);
+        hints = hintLog == null ? null : new FeedHints(peer, hintLog.after(position), boundaries, feeds::sent);
         state(State.ONLINE, "position=" + position);
         pump();
     }
@@ -435,6 +443,7 @@ public final class ReplicaFeed {
                 verifyAhead(from);
                 long maxBytes = attached == null ? REGION_BYTES : attached.advanceTo(sentPosition);
                 maxBytes = Math.min(maxBytes, heartbeats.advanceTo(sentPosition));
+                maxBytes = hints == null ? maxBytes : Math.min(maxBytes, hints.advanceTo(sentPosition));
                 Region region = from.next((int) Math.min(maxBytes, REGION_BYTES));
                 if (region == null) {
                     return;

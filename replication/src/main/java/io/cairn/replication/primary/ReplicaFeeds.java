@@ -194,7 +194,7 @@ public final class ReplicaFeeds {
         }
         watch(wal);
         TypeUsage types = engine.keyspace().types();
-        ReplicaFeed feed = new ReplicaFeed(this, peer, hello, wal, types, clock.monotonicMillis());
+        ReplicaFeed feed = new ReplicaFeed(this, peer, hello, wal, engine.keyspace(), clock.monotonicMillis());
         WalIdentity identity = engine.identity();
         List<String> ids = new ArrayList<>(List.of(id == null ? "?" : id));
         if (!ids.contains("?")) {

@@ -52,6 +52,7 @@ public record ReplicaHello(
             Capabilities.FORMER_IDS,
             Capabilities.BACKUP_FOLLOWER,
             Capabilities.READ_PROBES,
+            Capabilities.REPLAY_HINTS,
             Capabilities.HEARTBEATS);
 
     /** The defaults for a replica that announced nothing. */
@@ -92,6 +93,11 @@ public record ReplicaHello(
     /** Whether it announced {@link Capabilities#HEARTBEATS}. */
     public boolean heartbeats() {
         return capabilities.contains(Capabilities.HEARTBEATS);
+    }
+
+    /** Whether it accepts {@link Capabilities#REPLAY_HINTS}. */
+    boolean replayHints() {
+        return heartbeats() && capabilities.contains(Capabilities.REPLAY_HINTS);
     }
 
     /** Whether it is a Cairn node of any release. */

@@ -306,6 +306,8 @@ final class Handshake {
                 "capa",
                 Capabilities.READ_PROBES,
                 "capa",
+                Capabilities.REPLAY_HINTS,
+                "capa",
                 Capabilities.TYPES + ValueType.NEWEST.code(),
                 "capa",
                 Capabilities.JSON_DIALECTS,

@@ -3,8 +3,10 @@ package io.cairn.replication.replica;
 import io.cairn.engine.replay.ReplicaWalWriter;
 import io.cairn.engine.replay.UnitScanner;
 import io.cairn.engine.resp.ProtocolException;
+import io.cairn.replication.peer.Capabilities;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -85,7 +87,7 @@ final class LoggedStream implements LinkStream {
                 String text = new String(buffer.array(), 1, end - 1, StandardCharsets.US_ASCII).strip();
                 scanned = end + 1;
                 keepFrom(scanned);
-                Objects.requireNonNull(messages).accept(text);
+                deliver(text);
                 return true;
             }
         }
@@ -93,6 +95,21 @@ final class LoggedStream implements LinkStream {
             throw new ProtocolException("message is longer than " + MESSAGE_BYTES_MAX + " bytes");
         }
         return false;
+    }
+
+    private void deliver(String message) {
+        if (!message.startsWith(Capabilities.HINTS)) {
+            Objects.requireNonNull(messages).accept(message);
+            return;
+        }
+        byte[] block;
+        try {
+            block = Base64.getDecoder().decode(message.substring(Capabilities.HINTS.length()));
+        } catch (IllegalArgumentException e) {
+            // The message may have lost its end and swallowed commands, so the stream cannot continue.
+            throw new ProtocolException("replay hints are not in Base64: " + e.getMessage());
+        }
+        writer.hints(block);
     }
 
     @Override

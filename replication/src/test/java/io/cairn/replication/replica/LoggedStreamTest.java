@@ -79,6 +79,14 @@ class LoggedStreamTest {
     }
 
     @Test
+    void ignoresUnknownHintsButRejectsAMessageThatHasSwallowedACommand() {
+        LoggedStream stream = new LoggedStream(engine.intake(() -> true), 0, text -> {});
+        stream.take(US_ASCII.encode("+HINTS AAAA\r\n"));
+        assertThrows(ProtocolException.class, () -> stream.take(US_ASCII.encode("+HINTS AAAA" + set(1))));
+        assertEquals(0, engine.offset());
+    }
+
+    @Test
     void rejectsAMessageThatIsUnexpectedOrEndless() {
         LoggedStream plain = new LoggedStream(engine.intake(() -> true), 0, null);
         assertThrows(ProtocolException.class, () -> plain.take(US_ASCII.encode("+message\r\n")));

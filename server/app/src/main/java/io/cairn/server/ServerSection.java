@@ -3,6 +3,7 @@ package io.cairn.server;
 import io.cairn.engine.Engine;
 import io.cairn.engine.Repair;
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.maintenance.Scrubber;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.server.command.Compatibility;
@@ -122,6 +123,7 @@ final class ServerSection {
                                 Math.max(0, wal.floor() - wal.start())) // a restart replays the WAL after this
                         .add("aof_pending_bio_fsync", wal.durable() < wal.end() ? 1 : 0)
                         .absent("aof_pending_rewrite aof_buffer_length aof_delayed_fsync");
+                HintLog hints = engine.keyspace().hints();
                 fields.add("wal_start", wal.start())
                         .add("wal_end", wal.end())
                         .add("wal_durable", wal.durable())
@@ -130,6 +132,8 @@ final class ServerSection {
                         .add("wal_pins", wal.pins().size())
                         .add("wal_syncs", wal.syncs())
                         .add("wal_records", wal.records())
+                        .add("wal_hints_bytes", hints == null ? 0 : hints.bytes())
+                        .add("wal_hints_used", hints == null ? 0 : hints.used())
                         .add("wal_failed", wal.failure() == null ? 0 : 1);
             }
             Refusal refusal = error == null ? null : Refusal.of(error);

@@ -1,7 +1,12 @@
 package io.cairn.engine.keyspace.batch;
 
+import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.event.ChangeListener;
 import io.cairn.engine.keyspace.event.IndexHooks;
+import io.cairn.engine.keyspace.hint.Hint;
+import io.cairn.engine.keyspace.hint.HintBlock;
+import io.cairn.engine.keyspace.hint.HintLog;
+import io.cairn.engine.keyspace.hint.OldString;
 import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Commit;
@@ -12,6 +17,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
 import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +43,8 @@ final class BatchCommit implements Commit {
     private boolean exclusive;
     private boolean changesLibraries;
     private boolean serves;
+    private @Nullable HintLog hintLog;
+    private List<Hint> hints = List.of();
     private @Nullable LiveSize size;
     private LiveSize.@Nullable Change sizeChange;
 
@@ -89,7 +97,34 @@ final class BatchCommit implements Commit {
         if (table != null || change != null) {
             account(current.state(), table, change);
         }
+        hintLog = current.hints();
+        hints = log.sets().isEmpty() || exclusive || layout.isChanged() ? List.of() : hints(current.state());
         return this;
+    }
+
+    /** A SET has replaced the stored row if nothing else in the batch has changed its key or its database. */
+    private List<Hint> hints(AppliedState state) {
+        List<Hint> found = new ArrayList<>(log.sets().size());
+        for (BatchEffects.LoggedSet set : log.sets()) {
+            int namespace = state.namespace(set.db(), set.key());
+            MetaOverlay.Entry entry = metas.find(KeyHash.of(namespace, set.key()), namespace, set.key());
+            OldString replaced = entry != null && entry.isTouchedOnce() ? OldString.of(entry.original) : null;
+            if (replaced != null) {
+                found.add(new Hint(set.end(), set.checksum(), replaced));
+            }
+        }
+        return found;
+    }
+
+    /** Records the hints when the WAL has the commands, and the key counts do not include them yet. */
+    private void recordHints(AppliedState state) {
+        if (hintLog != null && !hints.isEmpty() && replayedTo < 0) {
+            long base = state.offset() - log.size();
+            hintLog.record(
+                    base,
+                    hints,
+                    () -> new HintBlock.Origin(state.identity().id(), base, state.allKeys(), state.allExpires()));
+        }
     }
 
     /** Records the changes for eviction on disk. */
@@ -120,6 +155,8 @@ final class BatchCommit implements Commit {
 
     /** Releases the rows, which may be large, since the next batch may be a long time away. */
     void clear() {
+        hintLog = null;
+        hints = List.of();
         size = null;
         sizeChange = null;
         RowBatch used = rows;
@@ -166,6 +203,7 @@ final class BatchCommit implements Commit {
     public void count(AppliedState state) {
         if (log.size() > 0) {
             dependencies.logged(state, changesLibraries);
+            recordHints(state);
         }
         layout.commitTo(state);
         events.added(metas.countInto(state, exclusive, entry -> isFlushed(state, entry)));

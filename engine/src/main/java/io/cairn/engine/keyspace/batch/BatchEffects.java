@@ -2,6 +2,7 @@ package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.hint.Hint;
 import io.cairn.engine.keyspace.state.Commit;
 import io.cairn.engine.rows.RowChanges;
 import java.nio.ByteBuffer;
@@ -21,12 +22,20 @@ import java.util.List;
 final class BatchEffects implements Commit.Log {
     private record Effect(int db, byte[][] args) {}
 
+    /** A {@linkplain Hint#isPlainSet plain SET} that ends at index {@code end} of the encoded bytes. */
+    record LoggedSet(int db, byte[] key, int end, int checksum) {}
+
     /** A savepoint for rollback. */
     record Mark(int bytes, int firstDb, int db, int effects, long changes) {
         static final Mark EMPTY = new Mark(0, -1, -1, 0, 0);
     }
 
+    /** Bounds the heap for hints, here and in a replay. */
+    private static final int MAX_SETS = 8192;
+
     private final WalBuffer bytes;
+    private List<LoggedSet> sets = new ArrayList<>();
+    private boolean listsSets;
     private List<Effect> effects = new ArrayList<>();
     private int firstDb = -1;
     private int db = -1;
@@ -55,6 +64,16 @@ final class BatchEffects implements Commit.Log {
     @Override
     public int db() {
         return db;
+    }
+
+    /** Sets whether the following units are searched for {@link #sets}. */
+    void listSets(boolean lists) {
+        listsSets = lists;
+    }
+
+    /** Returns the commands of the closed units that may get a hint. */
+    List<LoggedSet> sets() {
+        return sets;
     }
 
     int effects() {
@@ -101,6 +120,10 @@ final class BatchEffects implements Commit.Log {
             Effect effect = effects.get(i);
             select(effect.db());
             bytes.append(effect.args());
+            if (listsSets && sets.size() < MAX_SETS && Hint.isPlainSet(effect.args())) {
+                int checksum = Hint.checksum(effect.db(), effect.args());
+                sets.add(new LoggedSet(effect.db(), effect.args()[1], bytes.size(), checksum));
+            }
         }
         if (count > 1) {
             bytes.appendExec();
@@ -136,6 +159,9 @@ final class BatchEffects implements Commit.Log {
 
     void rollback(Mark mark) {
         bytes.truncate(mark.bytes());
+        while (!sets.isEmpty() && sets.get(sets.size() - 1).end() > mark.bytes()) {
+            sets.remove(sets.size() - 1);
+        }
         firstDb = mark.firstDb();
         db = mark.db();
         changes = mark.changes();
@@ -144,6 +170,9 @@ final class BatchEffects implements Commit.Log {
 
     void clear() {
         bytes.clear();
+        if (!sets.isEmpty()) {
+            sets = new ArrayList<>();
+        }
         effects.clear();
         firstDb = -1;
         db = -1;

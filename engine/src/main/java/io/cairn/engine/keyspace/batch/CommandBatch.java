@@ -85,6 +85,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     void open() {
         if (!access.isOpen()) {
             access.open();
+            log.listSets(current().recordsHints());
             mode.begin();
             events.begin();
         }
@@ -302,7 +303,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     }
 
     /** Records an access for eviction on disk. The in-memory store does that itself. */
-    private void accessed(int hash, byte @Nullable [] row, boolean isQuiet) {
+    void accessed(int hash, byte @Nullable [] row, boolean isQuiet) {
         AccessTable table = context.accessTable();
         if (table != null && row != null && !isQuiet && !access.isDryRun()) {
             table.accessed(hash, row);

@@ -3,10 +3,12 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.hint.OldString;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.WouldBlockException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -425,6 +427,25 @@ public final class CommittableBatch extends CommandBatch {
             return false;
         }
         loadAlive(db, key);
+        return true;
+    }
+
+    /**
+     * Loads a key for writing without reading it. The caller must then replace its value, or end the batch.
+     *
+     * @return false, without any effect, if the stripe is not held, or the batch or the row cache has the real head
+     */
+    public boolean assume(int db, byte[] key, OldString stored) {
+        int namespace = namespace(db, key);
+        int hash = KeyHash.of(namespace, key);
+        if (!held.holds(hash)
+                || metas.find(hash, namespace, key) != null
+                || current().store().peekPrefix(hash, namespace, key, SplitRow.HEAD_MAX_BYTES) != null) {
+            return false;
+        }
+        byte[] placeholder = stored.placeholder();
+        metas.add(hash, db, namespace, key, placeholder, false).isAssumed = true;
+        accessed(hash, placeholder, mode.areWritesQuiet());
         return true;
     }
 

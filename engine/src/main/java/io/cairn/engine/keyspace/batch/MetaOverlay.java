@@ -36,6 +36,7 @@ final class MetaOverlay {
         final byte @Nullable [] original;
         private final boolean isTrimmed;
         byte @Nullable [] row;
+        boolean isAssumed; // whether the original is a placeholder from a hint
         private int touches;
         private int undoPosition;
         private @Nullable Runnable onChange;
@@ -107,6 +108,10 @@ final class MetaOverlay {
             return touches > 0;
         }
 
+        boolean isTouchedOnce() {
+            return touches == 1;
+        }
+
         /** Notifies the watchers of a key that was touched. */
         void notifyChanges(Watches watches) {
             boolean isOnlyDeleted = row == null && touches == 1;
@@ -115,7 +120,9 @@ final class MetaOverlay {
 
         /** Writes the change to the meta row and the expiry index. {@code left} is the key's final row, or null. */
         void writeTo(RowBatch into, byte @Nullable [] left) {
-            if (left != null && original != null && SplitRow.hasSameHead(left, original)) {
+            if (left != null && isAssumed) {
+                into.putMeta(hash, namespace, key, left); // whether the key can be read never depends on a hint
+            } else if (left != null && original != null && SplitRow.hasSameHead(left, original)) {
                 into.replaceValue(hash, namespace, key, left);
             } else if (left != null && original != null) {
                 into.replaceMeta(hash, namespace, key, left);

@@ -248,6 +248,19 @@ public final class AppliedState {
         return sum;
     }
 
+    /** Keys with an expiry in all databases. */
+    public long allExpires() {
+        CountRows all = rows;
+        if (all != null) {
+            return all.expires();
+        }
+        long sum = 0;
+        for (int db = 0; db < databases(); db++) {
+            sum += expires(db);
+        }
+        return sum;
+    }
+
     /** Keys with an expiry in a database. */
     public long expires(int db) {
         CountRows all = rows;

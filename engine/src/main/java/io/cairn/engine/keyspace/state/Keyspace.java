@@ -1,6 +1,7 @@
 package io.cairn.engine.keyspace.state;
 
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.OutcomeUnknownException;
@@ -64,6 +65,7 @@ public final class Keyspace implements AutoCloseable {
     private final EarlyVersions earlyVersions;
     private volatile long replayingFrom = Long.MAX_VALUE; // where the replayed commit in progress starts
     private volatile Divergence divergence = Divergence.unrecorded();
+    private volatile @Nullable HintLog hints;
 
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
     public Keyspace(RowStore store, @Nullable CommitLog wal, AppliedState state) {
@@ -121,6 +123,27 @@ public final class Keyspace implements AutoCloseable {
         divergence = known;
     }
 
+    /** Returns the replay hints of the WAL, or null unless both the WAL and the rows are on disk. */
+    public @Nullable HintLog hints() {
+        return hints;
+    }
+
+    /** Sets {@link #hints()}, before any command is executed. */
+    public void hints(HintLog ofWal) {
+        hints = ofWal;
+    }
+
+    /** Returns whether there is a hint log, and no sign that the rows differ from those of other nodes. */
+    public boolean trustsHints() {
+        HintLog log = hints;
+        return log != null && !log.isContradicted() && divergence.first() == null;
+    }
+
+    /** Returns whether commits should record hints, which save no reads if all rows are cached. */
+    public boolean recordsHints() {
+        return disk != null && disk.exceedsRowCache() && trustsHints();
+    }
+
     /** Returns the record of the module types in use. */
     public TypeUsage types() {
         return appender.types();
@@ -173,6 +196,7 @@ public final class Keyspace implements AutoCloseable {
     public Keyspace inSlots(int[] keys, int[] expires) {
         Keyspace same = new Keyspace(store, wal, state.inSlots(keys, expires), versions, liveSize, commitLock);
         same.divergence = divergence;
+        same.hints = hints;
         same.types(types());
         same.dialects(dialects());
         return same;

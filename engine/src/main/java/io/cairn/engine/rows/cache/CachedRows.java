@@ -56,6 +56,11 @@ public final class CachedRows implements AutoCloseable {
         values.update(capacityBytes(), fits);
     }
 
+    /** Returns what {@link #storeFits(boolean)} has last recorded. */
+    public boolean storeFits() {
+        return values.storeFits();
+    }
+
     /** Raises the capacity to what the pool has free now, instead of gradually. */
     public void takeFreeMemory() {
         sizer.takeFreeMemory();

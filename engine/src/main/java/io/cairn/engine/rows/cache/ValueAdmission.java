@@ -23,6 +23,11 @@ final class ValueAdmission {
         storeFits = fits;
     }
 
+    /** Whether all rows of the store fit into the cache. Needs no lock. */
+    boolean storeFits() {
+        return storeFits;
+    }
+
     /** Records that a value was read whose head was cached. The credit never covers more than half of the cache. */
     void missed(int valueBytes) {
         creditBytes = Math.min(cacheBytes / 2, creditBytes + (long) VALUES_PER_READ * valueBytes);

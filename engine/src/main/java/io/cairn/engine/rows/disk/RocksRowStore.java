@@ -19,6 +19,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.bulk.NewFiles;
+import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.rocks.BackgroundErrors;
 import io.cairn.engine.rows.rocks.CompactionPacer;
 import io.cairn.engine.rows.rocks.CompressionStatistics;
@@ -237,6 +238,12 @@ public final class RocksRowStore implements DiskStore {
     @Override
     public void reading(Family family, byte[] key, byte[] last, boolean missed) {
         reader.reading(family, key, last, missed);
+    }
+
+    @Override
+    public boolean exceedsRowCache() {
+        CachedRows cache = caches.rows();
+        return cache == null || !cache.storeFits();
     }
 
     @Override

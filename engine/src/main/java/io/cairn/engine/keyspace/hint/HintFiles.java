@@ -1,0 +1,119 @@
+package io.cairn.engine.keyspace.hint;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+
+/**
+ * A sequence of numbered blocks in a directory, in which file N starts with block N times {@value #FILE_BLOCKS}. Nothing
+ * is synced, and no file stays open.
+ *
+ * <p>One thread at a time may append, while another deletes and any number read.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class HintFiles {
+    static final int FILE_BLOCKS = 128;
+
+    private final Path directory;
+    private volatile long first;
+    private volatile long next;
+
+    HintFiles(Path directory) {
+        this.directory = directory;
+    }
+
+    /** Finds the existing blocks, and deletes the files before a missing one. */
+    void load() throws IOException {
+        NavigableSet<Long> numbers = new TreeSet<>();
+        if (Files.exists(directory)) {
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+                for (Path file : files) {
+                    String name = file.getFileName().toString();
+                    if (name.matches("0|[1-9][0-9]{0,14}")) {
+                        numbers.add(Long.parseLong(name) * FILE_BLOCKS);
+                    }
+                }
+            } catch (DirectoryIteratorException e) {
+                throw e.getCause();
+            }
+        }
+        if (numbers.isEmpty()) {
+            return;
+        }
+        long oldest = numbers.last();
+        next = oldest + Math.min(FILE_BLOCKS, Files.size(file(oldest)) / HintBlock.BYTES);
+        while (numbers.contains(oldest - FILE_BLOCKS)) {
+            oldest -= FILE_BLOCKS;
+        }
+        first = oldest;
+        for (long number : numbers.headSet(oldest)) {
+            Files.deleteIfExists(file(number));
+        }
+    }
+
+    /** The number of the oldest block. */
+    long first() {
+        return first;
+    }
+
+    /** The number that the next block will get. */
+    long next() {
+        return next;
+    }
+
+    byte[] read(long number) throws IOException {
+        byte[] block = new byte[HintBlock.BYTES];
+        try (RandomAccessFile file = new RandomAccessFile(file(number).toFile(), "r")) {
+            file.seek(position(number));
+            file.readFully(block);
+        }
+        return block;
+    }
+
+    void append(byte[] block) throws IOException {
+        if (!Files.exists(directory)) {
+            Files.createDirectory(directory);
+        }
+        long number = next;
+        try (RandomAccessFile file = new RandomAccessFile(file(number).toFile(), "rw")) {
+            file.seek(position(number));
+            file.write(block);
+        }
+        next = number + 1;
+    }
+
+    /** Deletes the blocks from a number on. There must be no readers yet. */
+    void truncate(long number) throws IOException {
+        long end = next;
+        next = number;
+        for (long later = end - end % FILE_BLOCKS; later >= number; later -= FILE_BLOCKS) {
+            Files.deleteIfExists(file(later));
+        }
+        if (position(number) > 0) {
+            try (RandomAccessFile file = new RandomAccessFile(file(number).toFile(), "rw")) {
+                file.setLength(position(number));
+            }
+        }
+    }
+
+    /** Deletes the oldest file, which must be full. */
+    void deleteOldest() throws IOException {
+        long oldest = first;
+        Files.deleteIfExists(file(oldest));
+        first = oldest + FILE_BLOCKS;
+    }
+
+    private Path file(long number) {
+        return directory.resolve(Long.toString(number / FILE_BLOCKS));
+    }
+
+    private static long position(long number) {
+        return number % FILE_BLOCKS * HintBlock.BYTES;
+    }
+}

@@ -1,0 +1,228 @@
+package io.cairn.engine.keyspace.hint;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Encoding;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.types.string.Strings;
+import io.cairn.platform.files.FsDirectory;
+import io.cairn.testing.Seeded;
+import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
+import io.cairn.wal.WalOptions;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The hint log of a WAL in which every byte is a command with a hint. */
+class HintLogTest {
+    private static final int BLOCK_HINTS_MAX = 1000;
+
+    @TempDir
+    private Path directory;
+
+    private final Random random = new Random(1);
+    private final List<Hint> recorded = new ArrayList<>();
+    private Wal wal;
+    private HintLog log;
+
+    @BeforeEach
+    void open() throws IOException {
+        wal = openWal("wal");
+        log = reopen();
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        wal.close();
+    }
+
+    private Wal openWal(String name) throws IOException {
+        WalOptions options = WalOptions.defaults().withSegmentBytes(50_000).withRetention(1, 0);
+        return Wal.open(
+                FsDirectory.open(Files.createDirectory(directory.resolve(name))), options, () -> 0, 0, () -> "a");
+    }
+
+    private HintLog reopen() {
+        return HintLog.open(directory.resolve("hints"), wal);
+    }
+
+    private void write(int commits) throws IOException {
+        for (int i = 0; i < commits; i++) {
+            long base = wal.end();
+            List<Hint> hints = new ArrayList<>();
+            for (int end = 1; end <= 1000; end++) {
+                OldString old = new OldString(random.nextBoolean(), random.nextBoolean() ? -1 : random.nextLong());
+                Hint hint = new Hint(end, random.nextInt(), old);
+                hints.add(hint);
+                recorded.add(new Hint(base + end, hint.checksum(), old));
+            }
+            wal.append(ByteBuffer.allocate(hints.size()), 0, 0);
+            log.record(base, hints, () -> new HintBlock.Origin(wal.identity().id(), base, 0, 0));
+        }
+    }
+
+    /** Reads the blocks after a position, and checks that they have only hints of the current WAL. */
+    private List<HintBlock> blocks(long position) {
+        List<HintBlock> blocks = new ArrayList<>();
+        HintLog.Cursor cursor = log.after(position);
+        for (int i = 0; i < log.bytes() / HintBlock.BYTES; i++, cursor.advance()) {
+            HintBlock block = cursor.peek();
+            if (block != null) {
+                block.hints().forEach(hint -> assertEquals(recorded.get((int) hint.end() - 1), hint));
+                blocks.add(block);
+            }
+        }
+        return blocks;
+    }
+
+    private void assertCompleteAfter(long position) {
+        List<Hint> found = blocks(position).stream()
+                .flatMap(block -> block.hints().stream())
+                .filter(hint -> hint.end() > position)
+                .toList();
+        assertTrue(found.size() > wal.end() - position - BLOCK_HINTS_MAX);
+        assertEquals(recorded.subList((int) position, (int) position + found.size()), found);
+    }
+
+    @Test
+    void findsAnyPositionAndDeletesFilesWithTheWal() throws IOException {
+        write(220);
+        log = reopen();
+        for (long position : new long[] {0, 1, 99_999, 218_000, wal.end()}) {
+            assertCompleteAfter(position);
+        }
+        HintLog.Cursor slow = log.after(0);
+        log.retain();
+        assertCompleteAfter(0);
+        wal.sync();
+        wal.floor(wal.end());
+        wal.retain(0);
+        log.retain();
+        assertTrue(log.bytes() < 1 << 20);
+        assertEquals(log.bytes(), reopen().bytes());
+        assertNotNull(slow.peek());
+        assertCompleteAfter(wal.start());
+    }
+
+    @Test
+    void dropsTheHintsOfALostTail() throws IOException {
+        write(100);
+        wal.close();
+        wal = openWal("shorter");
+        wal.append(ByteBuffer.allocate(5000), 0, 0);
+        recorded.subList(5000, recorded.size()).clear();
+        log = reopen();
+        assertCompleteAfter(0);
+        wal.identity(wal.identity().continuedAs("b", 5000));
+        write(10);
+        log = reopen();
+        assertCompleteAfter(5000);
+    }
+
+    @Test
+    void ignoresTheHintsOfAnotherHistoryAtTheSameOffsets() throws IOException {
+        write(10);
+        wal.identity(wal.identity().continuedAs("b", 7000));
+        assertTrue(blocks(0).size() > 5 && blocks(0).stream().allMatch(block -> block.end() <= 7000));
+        wal.identity(WalIdentity.of("c"));
+        assertEquals(List.of(), blocks(0));
+        assertEquals(0, reopen().bytes());
+    }
+
+    @Test
+    void beginsANewBlockUnderANewId() throws IOException {
+        write(1);
+        wal.identity(wal.identity().continuedAs("b", wal.end()));
+        write(5);
+        assertCompleteAfter(1000);
+    }
+
+    @Test
+    void receivesEachBlockOnceAndOnlyAfterItsCommands() throws IOException {
+        write(10);
+        try (Wal other = openWal("replica")) {
+            HintLog received = HintLog.open(directory.resolve("received"), other);
+            for (int i = 0; i < 2; i++) {
+                other.append(ByteBuffer.allocate(5000), 0, 0);
+                blocks(0).forEach(block -> received.receive(block.bytes()));
+                assertEquals(
+                        blocks(0).stream()
+                                .filter(block -> block.end() <= other.end())
+                                .count(),
+                        received.bytes() / HintBlock.BYTES);
+            }
+        }
+    }
+
+    @Seeded(runs = 20, longRuns = 500)
+    void corruptionOnlyLosesHints(long seed) throws IOException {
+        random.setSeed(seed);
+        write(10);
+        Path file = directory.resolve("hints/0");
+        byte[] bytes = Files.readAllBytes(file);
+        for (int i = 0; i < 3; i++) {
+            bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(8));
+        }
+        Files.write(file, Arrays.copyOf(bytes, random.nextInt(2 * bytes.length)));
+        assertTrue(blocks(0).size() < bytes.length / HintBlock.BYTES);
+        log = reopen();
+        write(5);
+        assertCompleteAfter(10_000);
+    }
+
+    @Test
+    void continuesAfterItsFilesCouldNotBeWritten() throws IOException {
+        Path obstacle = Files.createFile(directory.resolve("hints"));
+        log = reopen();
+        write(3);
+        assertEquals(0, log.bytes());
+        Files.delete(obstacle);
+        write(3);
+        assertCompleteAfter(3000);
+    }
+
+    @Seeded(runs = 5, longRuns = 200)
+    void decodesOrRejectsAnyBytesWithAValidChecksum(long seed) throws IOException {
+        random.setSeed(seed);
+        write(1);
+        byte[] valid = blocks(0).get(0).bytes();
+        for (int i = 0; i < 3000; i++) {
+            byte[] bytes = valid.clone();
+            int index = random.nextBoolean() ? random.nextInt(-60, 60) : random.nextInt();
+            bytes[Math.floorMod(index, bytes.length)] = (byte) random.nextInt(random.nextBoolean() ? 8 : 256);
+            ByteBuffer.wrap(bytes).putInt(HintBlock.checksum(bytes));
+            HintBlock block = HintBlock.decode(bytes);
+            assertTrue(block == null
+                    || (bytes[4] == 1 && block.end() > block.origin().offset()));
+            assertNull(HintBlock.decode(Arrays.copyOf(valid, random.nextInt(valid.length))));
+        }
+    }
+
+    @Test
+    void describesOnlyStringsThatAllNodesStoreAlike() {
+        assertEquals(new OldString(false, 7), OldString.of(row(ValueType.STRING, new byte[384])));
+        assertEquals(new OldString(true, 7), OldString.of(row(ValueType.STRING, new byte[385])));
+        assertNull(OldString.of(row(ValueType.STRING, new byte[Strings.CHUNK_BYTES + 1])));
+        assertNull(OldString.of(row(ValueType.STRING, "HYLL".getBytes(US_ASCII))));
+        assertNull(OldString.of(row(ValueType.HASH, new byte[4])));
+    }
+
+    private static byte[] row(ValueType type, byte[] payload) {
+        return MetaRow.of(type, Encoding.RAW, false, 7, payload);
+    }
+}

@@ -1,0 +1,33 @@
+package io.cairn.replication.primary;
+
+import io.cairn.engine.keyspace.hint.HintBlock;
+import io.cairn.engine.keyspace.hint.HintLog;
+import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.peer.PeerChannel;
+import java.util.Base64;
+import java.util.function.IntConsumer;
+
+/**
+ * Sends {@linkplain Capabilities#REPLAY_HINTS replay hints} to one replica. Each block follows its commands, so it delays
+ * none of them, and reaches a replica in time whenever that has a backlog to apply.
+ *
+ * <p><i>Confined to the connection's thread.</i>
+ *
+ * @param sent counts the bytes
+ */
+record FeedHints(PeerChannel peer, HintLog.Cursor blocks, RecordBoundaries boundaries, IntConsumer sent) {
+    /** Sends the blocks that are due at a position, and returns how many bytes may be sent from there. */
+    long advanceTo(long position) {
+        for (HintBlock next = blocks.peek(); next != null && next.end() <= position; next = blocks.peek()) {
+            long distance = boundaries.distanceFrom(position);
+            if (distance > 0) {
+                return distance;
+            }
+            String message = "+" + Capabilities.HINTS + Base64.getEncoder().encodeToString(next.bytes()) + "\r\n";
+            sent.accept(message.length());
+            peer.send(message);
+            blocks.advance();
+        }
+        return Long.MAX_VALUE;
+    }
+}
