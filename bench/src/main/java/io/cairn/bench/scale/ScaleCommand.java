@@ -36,6 +36,7 @@ public final class ScaleCommand implements Callable<Integer> {
         DOCUMENTS,
         OVERWRITES,
         PRESSURE,
+        CATCHUP,
         LARGEST,
         NONE
     }
@@ -55,6 +56,7 @@ public final class ScaleCommand implements Callable<Integer> {
                 "documents: one round of applications --kinds json --parts reads,commands.",
                 "overwrites: rate, bytes written and space under sustained overwrites of 1 KB, in 768 MiB.",
                 "pressure: a full resync of the first of --keys beside large requests; Cairn only.",
+                "catchup: a killed replica with the last of --keys makes up --missed overwrites; Cairn only.",
                 "largest: overwrites, kill -9, GET, full resync and backup; Cairn only.",
                 "none: only draw the --chart.",
                 "Default: ${DEFAULT-VALUE}"
@@ -132,6 +134,13 @@ public final class ScaleCommand implements Callable<Integer> {
             description = "The keys of the part largest. Default: ${DEFAULT-VALUE}")
     private long largestKeys;
 
+    @Option(
+            names = "--missed",
+            defaultValue = "5000000",
+            description = "The overwrites of the part catchup, which reports the rate after --write-seconds at the"
+                    + " latest. Default: ${DEFAULT-VALUE}")
+    private long missed;
+
     @Option(names = "--clients", defaultValue = "50", description = "Connections. Default: ${DEFAULT-VALUE}")
     private int connections;
 
@@ -197,6 +206,10 @@ public final class ScaleCommand implements Callable<Integer> {
                                 spec.commandLine().getParseResult().hasMatchedOption("--write-seconds"));
             case PRESSURE ->
                 new MemoryPressure(testbed, disk, clients, Dataset.Group.strings(keys.get(0), Value.SHORT)).run();
+            case CATCHUP -> {
+                Dataset.Group strings = Dataset.Group.strings(keys.get(keys.size() - 1), Value.SHORT);
+                new ColdCatchUp(testbed, disk, clients, strings, missed).run();
+            }
             case LARGEST -> manyKeys.apply(largestKeys).operations();
             case NONE -> {}
         }
