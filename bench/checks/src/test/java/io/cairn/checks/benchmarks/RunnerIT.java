@@ -154,6 +154,13 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
+    void measuresAReplicaThatMakesUpOverwrites() {
+        String printed = print("scale --servers cairn --memory 0 --parts catchup --keys 2000 --missed 3000");
+        assertTrue(printed.contains("/s, 3,000 in"), printed);
+    }
+
+    @Test
     void resynchronizesHashesThatClientsWrote() {
         String printed = print("applications --servers cairn --memory 0 --kinds hashes --parts partial,zipf --keys 500"
                 + " --missed-writes 200 --resync-rounds 1 --rounds 1 --clients 3 --seconds 1 --warmup 0");
