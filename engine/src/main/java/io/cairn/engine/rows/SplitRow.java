@@ -65,6 +65,11 @@ public final class SplitRow {
                 && row.length == headerBytes(row) + LENGTH_BYTES;
     }
 
+    /** Whether this is the meta row of a value that is stored in rows of its own. */
+    public static boolean isInRows(byte[] row) {
+        return row.length > 2 && row[0] >>> 4 == FORMAT && (row[1] & IN_ROWS) != 0;
+    }
+
     /** Whether a key with this head or complete row has a value row once the disk store has written it. */
     public static boolean hasValueRow(byte @Nullable [] row) {
         return row != null && (isLong(row) || isHead(row));

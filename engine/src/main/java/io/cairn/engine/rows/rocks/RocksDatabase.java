@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -53,7 +54,7 @@ import org.slf4j.LoggerFactory;
 public final class RocksDatabase {
     private static final Logger LOG = LoggerFactory.getLogger(RocksDatabase.class);
     private static final int KEY_BUFFER_BYTES = 1 << 10;
-    private static final int VALUE_BUFFER_BYTES = 16 << 10;
+    static final int VALUE_BUFFER_BYTES = 16 << 10;
     private static final int BATCH_VALUE_BYTES = 1 << 20;
 
     /** SYSTEM rows from this key onwards are internal to the store. Cursors without an upper bound stop before them. */
@@ -90,6 +91,9 @@ public final class RocksDatabase {
             .limit(Family.values().length)
             .toArray(CacheHitEstimator[]::new);
 
+    /** The lookups of the other column families always fill the block cache. */
+    private final Map<Family, BlockAdmission> admissions = new EnumMap<>(Family.class);
+
     private final DiskReads reads = new DiskReads();
     private final boolean isStrict; // false for a salvage, which does without missing and unreadable files
     private final Map<Family, Listing> listings = new ConcurrentHashMap<>();
@@ -106,6 +110,11 @@ public final class RocksDatabase {
         this.tuning = tuning;
         this.isStrict = tuning.databaseOptions().paranoidChecks();
         this.handles = handles.toArray(ColumnFamilyHandle[]::new);
+        for (Family family : Family.values()) {
+            if (family.hasNamespace() && !lacks(family) && tuning.prefersRowCache()) {
+                admissions.put(family, new BlockAdmission(new FamilyBlocks(db, handle(family), tuning.statistics())));
+            }
+        }
     }
 
     /** Opens the live database in a directory. */
@@ -378,18 +387,27 @@ public final class RocksDatabase {
     }
 
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
-
         if (lacks(family)) {
             return null;
         }
+        BlockAdmission admission = isCacheHeld ? null : admissions.get(family);
+        org.rocksdb.ReadOptions how = admission == null || admission.admits() ? diskReads() : uncachedReads;
         int stripe = gate.enter();
         try {
+            byte[] row;
             long begunNanos = reads.begin(mode);
             try {
-                return mode.mayWait() ? read(family, key, diskReads()) : readMemory(family, key);
+                row = mode.mayWait() ? read(family, key, how) : readMemory(family, key);
             } finally {
                 reads.end(mode, begunNanos);
             }
+            if (admission != null) {
+                admission.record(key, row);
+                if (mode.mayWait()) {
+                    admission.reviewIfDue();
+                }
+            }
+            return row;
         } catch (RocksDBException e) {
             throw readFailure(e);
         } finally {
@@ -439,7 +457,8 @@ public final class RocksDatabase {
             return Arrays.copyOf(buffer, length);
         }
         LargeRows.reading(length);
-        return db.get(handle, how, key);
+        // The row cache may refuse a row of this length, so its block is always admitted.
+        return db.get(handle, how == uncachedReads ? diskReads() : how, key);
     }
 
     private byte @Nullable [] readMemory(Family family, byte[] key) throws RocksDBException {
