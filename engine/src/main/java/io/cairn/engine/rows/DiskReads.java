@@ -38,6 +38,9 @@ public final class DiskReads {
     /** One in this many lookups of a thread is a sample of the latency. A prime avoids resonance with commands. */
     private static final int SAMPLE_INTERVAL = 17;
 
+    /** A sample reads {@code /proc} twice, which costs as much as the lookup, so a busy store skips most. */
+    private static final long MIN_SAMPLE_GAP_NANOS = 5_000_000;
+
     private static final ThreadLocal<OfThread> OF_THREAD = ThreadLocal.withInitial(OfThread::new);
 
     private static volatile @Nullable Consumer<ReadOptions> faults;
@@ -79,6 +82,8 @@ public final class DiskReads {
      */
     private volatile long quartileNanos = MIN_DISK_NANOS;
 
+    private volatile long nextSampleNanos = Stopwatch.nanos();
+
     /** Returns the counters of the calling thread. */
     public static OfThread ofThread() {
         return OF_THREAD.get();
@@ -97,7 +102,7 @@ public final class DiskReads {
         long begunNanos = 0;
         if (mode.mayWait()) {
             OfThread own = ofThread();
-            own.queuedNanos = own.lookups++ % SAMPLE_INTERVAL == 0 ? RunQueue.waitedNanos() : -1;
+            own.queuedNanos = own.lookups++ % SAMPLE_INTERVAL == 0 && claimSample() ? RunQueue.waitedNanos() : -1;
             begunNanos = Stopwatch.nanos();
             own.reader.begin(readFaults, begunNanos);
         }
@@ -109,6 +114,15 @@ public final class DiskReads {
             inFlight.increment();
         }
         return begunNanos;
+    }
+
+    private boolean claimSample() {
+        long nowNanos = Stopwatch.nanos();
+        boolean isDue = nowNanos - nextSampleNanos >= 0;
+        if (isDue) {
+            nextSampleNanos = nowNanos + MIN_SAMPLE_GAP_NANOS;
+        }
+        return isDue;
     }
 
     /** Begins a batch of lookups, which can hang like a single one, but says nothing about their latency. */

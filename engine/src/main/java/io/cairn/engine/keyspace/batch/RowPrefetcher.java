@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.DiskStore;
+import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.SplitRow;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -53,11 +54,26 @@ public final class RowPrefetcher {
 
     /** Whether the key's meta row is cached and belongs to a collection that is stored in rows. */
     public boolean isKnownInRows(int db, byte[] key) {
+        byte[] prefix = cachedPrefix(db, key);
+        return prefix != null && MetaRow.inRows(prefix);
+    }
+
+    /** Whether the key's meta row is cached and contains the whole value. This is much cheaper than a dry run. */
+    public boolean isValueCached(int db, byte[] key) {
+        byte[] prefix = cachedPrefix(db, key);
+        return prefix != null && !MetaRow.inRows(prefix) && !SplitRow.isHead(prefix);
+    }
+
+    private byte @Nullable [] cachedPrefix(int db, byte[] key) {
         Keyspace keyspace = context.keyspace();
         int namespace = keyspace.state().namespace(db, key);
-        byte[] prefix =
-                keyspace.store().peekPrefix(KeyHash.of(namespace, key), namespace, key, SplitRow.HEAD_MAX_BYTES);
-        return prefix != null && MetaRow.inRows(prefix);
+        return keyspace.store().peekPrefix(KeyHash.of(namespace, key), namespace, key, SplitRow.HEAD_MAX_BYTES);
+    }
+
+    /** Whether the disk is as slow as a network volume. */
+    public boolean isDiskSlow() {
+        ReadPool pool = context.keyspace().readPool();
+        return pool != null && pool.reads().isSlow();
     }
 
     /** Loads the rows of a command. Returns false if they are too many, too large or unpredictable. */

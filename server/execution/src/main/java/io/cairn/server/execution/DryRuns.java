@@ -11,7 +11,6 @@ import io.cairn.server.command.Handler;
 import io.cairn.server.session.Transaction;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,12 +44,22 @@ final class DryRuns {
         return new DryRun(serialReads, batch -> handler.run(new Call(batch, db, args, null)));
     }
 
-    /** Returns the dry runs of pipelined commands, none of which changes the selected database. */
-    static List<DryRun> of(int db, List<Request> requests) {
-        return requests.stream()
-                .map(request -> of(request.entry(), db, request.args()))
-                .filter(Objects::nonNull)
-                .toList();
+    /**
+     * Returns the dry runs of pipelined commands, none of which changes the selected database. It omits those whose only
+     * key is cached with its value, except for the first command, which has left its event loop for some reason.
+     */
+    static List<DryRun> ofPipeline(RowPrefetcher prefetcher, int db, List<Request> requests) {
+        List<DryRun> runs = new ArrayList<>();
+        for (int i = 0; i < requests.size(); i++) {
+            Request request = requests.get(i);
+            byte[] key = onlyKey(request);
+            boolean isCached = i > 0 && key != null && prefetcher.isValueCached(db, key);
+            DryRun run = isCached ? null : of(request.entry(), db, request.args());
+            if (run != null) {
+                runs.add(run);
+            }
+        }
+        return runs;
     }
 
     /** Returns the dry runs of the queued commands, each in the database that is selected at that point. */
@@ -75,8 +84,13 @@ final class DryRuns {
 
     /** Whether a command has only one key, which is known to hold a collection that is stored in rows. */
     static boolean isOnCollectionInRows(RowPrefetcher prefetcher, int db, Request request) {
+        byte[] key = onlyKey(request);
+        return key != null && prefetcher.isKnownInRows(db, key);
+    }
+
+    private static byte @Nullable [] onlyKey(Request request) {
         int only = request.entry().onlyKey();
-        return only > 0 && only < request.args().length && prefetcher.isKnownInRows(db, request.args()[only]);
+        return only > 0 && only < request.args().length ? request.args()[only] : null;
     }
 
     private static boolean accessesOnlyKeys(CommandTable.Entry entry) {

@@ -48,6 +48,9 @@ final class PooledRun implements Recipient {
     /** A script reveals its commands one at a time, and each attempt repeats the earlier ones. */
     private static final int MAX_SCRIPT_PREFETCHES = 4;
 
+    /** On a fast disk, other threads would save this many commands of a pipeline less time than waking them costs. */
+    private static final int FEW_COLD_COMMANDS = 4;
+
     private static final String BUSY =
             "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
 
@@ -168,7 +171,7 @@ final class PooledRun implements Recipient {
         }
         Request first = requests.get(0);
         if (requests.size() > 1) {
-            return prefetchPipeline(first, isDiskBusy);
+            return prefetchPipeline(worker.requirements(), isDiskBusy);
         }
         if (worker.requirements().isExec(first.entry()) || DryRuns.needsLocks(prefetcher, session.db(), first)) {
             prefetch(worker, first, null);
@@ -177,16 +180,24 @@ final class PooledRun implements Recipient {
     }
 
     /**
-     * A pipeline on a large collection returns to its event loop. Here it would hold the collection's lock for longer
-     * than an event loop waits, so that the other clients of that key would follow it to the pool, and delay further
-     * ones in turn.
+     * A pipeline with writes is loaded first and returns to its event loop, where it shares a commit with other clients.
+     * Here each cold write would miss, commit the earlier ones and be retried.
+     *
+     * <p>So does a pipeline on a large collection. Here it would hold the collection's lock for longer than an event loop
+     * waits, so that the other clients of that key would follow it to the pool, and delay further ones in turn.
+     *
+     * <p>Other pipelines are loaded only for the sake of parallel reads.
      */
-    private boolean prefetchPipeline(Request first, boolean isDiskBusy) {
-        boolean returns = mayReturn && DryRuns.isOnCollectionInRows(prefetcher, session.db(), first);
-        if (isDiskBusy) {
-            return returns && DryRuns.of(session.db(), requests).stream().allMatch(prefetcher::load);
+    private boolean prefetchPipeline(Requirements requirements, boolean isDiskBusy) {
+        boolean loadsFirst = requests.stream().anyMatch(request -> requirements.mayChange(request.entry()))
+                || (mayReturn && DryRuns.isOnCollectionInRows(prefetcher, session.db(), requests.get(0)));
+        if (isDiskBusy && !loadsFirst) {
+            return false;
         }
-        return prefetcher.loadAll(DryRuns.of(session.db(), requests)) && returns;
+        List<DryRun> runs = DryRuns.ofPipeline(prefetcher, session.db(), requests);
+        boolean isSequential = isDiskBusy || (runs.size() <= FEW_COLD_COMMANDS && !prefetcher.isDiskSlow());
+        boolean isLoaded = isSequential ? runs.stream().allMatch(prefetcher::load) : prefetcher.loadAll(runs);
+        return isLoaded && loadsFirst;
     }
 
     /** Loads the rows of a request, or of the command at which its script has missed. No keys may be locked. */
