@@ -119,9 +119,25 @@ final class CacheMemory {
         Chunk chunk = partlyFree.isEmpty()
                 ? chunk(inUse.size() < MIN_SEGMENTS)
                 : partlyFree.iterator().next();
-        if (chunk == null) {
-            return null;
+        return chunk == null ? null : take(chunk);
+    }
+
+    /**
+     * Exchanges an empty segment for a free one of another chunk, if there is one. Without that, a shrinking log would
+     * keep its hot rows in a few segments of every chunk, and could free none before it had evicted all other rows.
+     */
+    synchronized ByteBuffer exchange(ByteBuffer segment) {
+        Chunk own = inUse.get(segment);
+        Chunk other =
+                partlyFree.stream().filter(chunk -> chunk != own).findFirst().orElse(null);
+        if (other == null) {
+            return segment;
         }
+        release(segment);
+        return take(other);
+    }
+
+    private ByteBuffer take(Chunk chunk) {
         ByteBuffer segment = chunk.free.remove();
         inUse.put(segment, chunk);
         if (chunk.free.isEmpty()) {

@@ -318,7 +318,7 @@ final class RowRing {
             cache.swept(now.oldest());
         }
         if (hasAdvanced) {
-            now.add(segment);
+            now.add(memory.exchange(segment));
             return null;
         }
         return segment;

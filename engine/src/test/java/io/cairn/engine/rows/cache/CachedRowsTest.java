@@ -87,6 +87,21 @@ class CachedRowsTest {
     }
 
     @Test
+    void yieldsLittleMoreThanALeaseNeedsAlthoughEverySegmentHasHotRows() {
+        int cached = ROWS * 9 / 10;
+        read(metas, 0, cached);
+        for (int hot = 0; hot < cached; hot += 2) {
+            read(metas, hot, hot + 1);
+        }
+        pool.lease(pool.freeBytes() + 3 * MIB);
+        assertTrue(pool.freeBytes() >= 0, "free: " + pool.freeBytes());
+        assertTrue(rows.rowCount() > cached * 3L / 4, rows.rowCount() + " of " + cached);
+        for (int hot = 0; hot < cached; hot += 2) {
+            assertEquals(0, read(metas, hot, hot + 1));
+        }
+    }
+
+    @Test
     void yieldsToAGrowingUserButKeepsAnEighthOfThePool() {
         AtomicLong network = new AtomicLong();
         pool.count(network::get);

@@ -35,7 +35,8 @@ class BlockAdmissionTest implements BlockAdmission.Blocks {
         assertTrue(admitsAfter(this::scattered, new byte[5]));
         assertTrue(admitsAfter(this::scattered, new byte[40_000]));
         assertTrue(admitsAfter(
-                this::scattered, ByteBuffer.allocate(100).putShort((short) 0x1040).array()));
+                this::scattered,
+                ByteBuffer.allocate(100).putShort((short) 0x1040).array()));
     }
 
     @Test
