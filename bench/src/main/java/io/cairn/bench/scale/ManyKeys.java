@@ -5,15 +5,22 @@ import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.recovery.ReplicationPair;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Measures reads and inserts among many small keys, of which few fit in memory.
+ * Measures reads and writes among many small keys, of which few fit in memory.
  *
  * <p><i>Confined to the main thread.</i>
  */
 record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Group strings) {
     private static final int GROWTH_BATCH = 50;
+
+    /** The longest warm-up of each workload after the first. */
+    private static final int SHORT_WARMUP_SECONDS = 2;
 
     /** The order in which a node that starts empty receives the keys. */
     enum Order {
@@ -21,17 +28,106 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
         SORTED
     }
 
-    /** Measures nodes that start on a bulk-loaded dataset. */
-    void loaded() throws IOException, InterruptedException {
+    /** What is measured on a bulk-loaded dataset, in this order. */
+    enum Workload {
+        GET("GET"),
+        ABSENT("GET absent"),
+        NEW("SET new"),
+        EXISTING("SET existing"),
+        AFTER("GET after the SETs");
+
+        private final String title;
+
+        Workload(String title) {
+            this.title = title;
+        }
+    }
+
+    /** Compares nodes that start on a bulk-loaded dataset, in alternating rounds. */
+    void loaded(Set<Workload> workloads, int rounds) throws IOException, InterruptedException {
         Dataset dataset = Dataset.of(strings);
-        testbed.run(title("loaded"), dataset, product -> {
-            try (Node node = testbed.start(product, dataset, testbed.megabytes(), disk)) {
-                plot(product, reads(node, ""));
-                inserts(node, "");
-                testbed.print("GET after the SETs", node.measure(clients, seconds(), strings.gets()));
-                testbed.print("condition", "%s", node.condition());
+        List<Product> products = testbed.options().products();
+        testbed.runTogether(title("loaded"), () -> {
+            for (Product product : products) {
+                testbed.directory(product, dataset);
+            }
+            if (testbed.options().onlyPrepares) {
+                return;
+            }
+            try (Rotation nodes = new Rotation(testbed)) {
+                for (Product product : products) {
+                    nodes.add(testbed.start(product, dataset, testbed.megabytes(), disk));
+                }
+                nodes.run(1, this::warmUp);
+                for (Workload workload : workloads.stream().sorted().toList()) {
+                    compare(nodes, workload, rounds);
+                }
+                List<List<String>> conditions = nodes.run(1, Node::condition);
+                for (int i = 0; i < products.size(); i++) {
+                    testbed.print(
+                            products.get(i),
+                            "condition",
+                            "%s",
+                            conditions.get(i).get(0));
+                }
             }
         });
+    }
+
+    /**
+     * Waits for the key filter, and reads. Keys that may fit in memory are first read once each, because random reads
+     * would take several times as long to reach them all.
+     */
+    private Measurement warmUp(Node node) throws IOException, InterruptedException {
+        long started = System.nanoTime();
+        while ("building".equals(filterState(node))) {
+            Thread.sleep(100);
+        }
+        String state = filterState(node);
+        if (state != null) {
+            testbed.print(node.product(), "key filter", "%s after %.1f s", state, (System.nanoTime() - started) / 1e9);
+        }
+        if (strings.bytes() < testbed.megabytes() << 20) {
+            Names keys = strings.keys();
+            node.complete(
+                    clients, keys.count(), (sequence, random) -> Traffic.command("GET", keys.scattered(sequence)));
+        }
+        return node.measure(clients, testbed.options().warmupSeconds, strings.gets());
+    }
+
+    private static @Nullable String filterState(Node node) {
+        return node.product().isCairn() ? node.server().info("rows", "key_filter_state") : null;
+    }
+
+    private void compare(Rotation nodes, Workload workload, int rounds) throws IOException, InterruptedException {
+        if (workload != Workload.GET) {
+            int warmupSeconds = Math.min(testbed.options().warmupSeconds, SHORT_WARMUP_SECONDS);
+            nodes.run(1, node -> measure(node, workload, warmupSeconds));
+        }
+        List<List<Measurement>> results = nodes.run(rounds, node -> measure(node, workload, seconds()));
+        nodes.print(workload.title, results);
+        for (int i = 0; workload == Workload.GET && i < results.size(); i++) {
+            List<Measurement> sorted = results.get(i).stream()
+                    .sorted(Comparator.comparingDouble(Measurement::perSecond))
+                    .toList();
+            plot(testbed.options().products().get(i), sorted.get((rounds - 1) / 2));
+        }
+    }
+
+    private Measurement measure(Node node, Workload workload, int seconds) throws IOException {
+        Names keys = strings.keys();
+        return switch (workload) {
+            case GET, AFTER -> node.measure(clients, seconds, strings.gets());
+            case ABSENT ->
+                node.measureAbsent(clients, seconds, (sequence, random) -> Traffic.command("GET", keys.absent(random)));
+            case NEW ->
+                node.measure(
+                        clients,
+                        seconds,
+                        (sequence, random) -> Traffic.command(
+                                "SET", keys.absent(random), strings.value().next(random)));
+            case EXISTING -> node.measure(clients, seconds, strings.overwrites());
+        };
     }
 
     /** Measures nodes that have grown from empty under the limit, and then again after a restart. */
@@ -42,12 +138,12 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
                 grow(node, order);
                 testbed.print("growth", "%,.0f keys/s", strings.keys().count() * 1e9 / (System.nanoTime() - started));
                 reads(node, "");
-                inserts(node, "");
+                report(node, "", Workload.NEW);
                 testbed.print("condition", "%s", node.condition());
                 node.server().stop();
                 testbed.print("restart", "%,d ms", node.server().start());
                 reads(node, "restarted: ");
-                inserts(node, "restarted: ");
+                report(node, "restarted: ", Workload.NEW);
                 testbed.print("restarted: condition", "%s", node.condition());
             }
         });
@@ -117,19 +213,15 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
     }
 
     /** Returns the measurement of the keys that exist. */
-    private Measurement reads(Node node, String label) throws IOException {
-        testbed.warmUp(node, clients, strings.gets());
-        Measurement gets = testbed.print(label + "GET", node.measure(clients, seconds(), strings.gets()));
-        Traffic.Generator absent =
-                (sequence, random) -> Traffic.command("GET", strings.keys().absent(random));
-        testbed.print(label + "GET absent", node.measureAbsent(clients, seconds(), absent));
+    private Measurement reads(Node node, String label) throws IOException, InterruptedException {
+        warmUp(node);
+        Measurement gets = report(node, label, Workload.GET);
+        report(node, label, Workload.ABSENT);
         return gets;
     }
 
-    private void inserts(Node node, String label) throws IOException {
-        Traffic.Generator inserts = (sequence, random) -> Traffic.command(
-                "SET", strings.keys().absent(random), strings.value().next(random));
-        testbed.print(label + "SET new", node.measure(clients, seconds(), inserts));
+    private Measurement report(Node node, String label, Workload workload) throws IOException {
+        return testbed.print(label + workload.title, measure(node, workload, seconds()));
     }
 
     private void plot(Product product, Measurement gets) throws IOException {

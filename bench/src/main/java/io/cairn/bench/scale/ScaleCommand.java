@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -49,8 +50,8 @@ public final class ScaleCommand implements Callable<Integer> {
             split = ",",
             defaultValue = "keys,grown,hot,json,overwrites",
             description = {
-                "keys: GET, absent GET and SET among small keys that were bulk-loaded.",
-                "grown: the same on a node that started empty, and after its restart.",
+                "keys: GET and SET among small keys that were bulk-loaded, in alternating rounds.",
+                "grown: one round of GET and SET on a node that started empty, and after its restart.",
                 "hot: a large hot set against a small one, in 1024 MiB.",
                 "json: the compression ratio.",
                 "documents: one round of applications --kinds json --parts reads,commands.",
@@ -69,6 +70,20 @@ public final class ScaleCommand implements Callable<Integer> {
             defaultValue = "1600000,8000000,16000000,48000000",
             description = "The sizes of the part keys. Default: ${DEFAULT-VALUE}")
     private List<Long> keys = List.of();
+
+    @Option(
+            names = "--workloads",
+            split = ",",
+            defaultValue = "get,absent,new,existing,after",
+            description = "Its workloads: GET of existing and of absent keys, SET of new and of existing keys, and GET"
+                    + " after those. Default: ${DEFAULT-VALUE}")
+    private Set<ManyKeys.Workload> workloads = Set.of();
+
+    @Option(
+            names = "--rounds",
+            defaultValue = "3",
+            description = "Its rounds of --seconds per workload and server. Default: ${DEFAULT-VALUE}")
+    private int rounds;
 
     @Option(
             names = "--grown-keys",
@@ -166,6 +181,9 @@ public final class ScaleCommand implements Callable<Integer> {
         if (overwritePeriods < 1) {
             throw new ParameterException(spec.commandLine(), "--overwrite-periods must be at least 1");
         }
+        if (rounds < 1) {
+            throw new ParameterException(spec.commandLine(), "--rounds must be at least 1");
+        }
         try (Testbed testbed = new Testbed(options, spec.commandLine().getOut())) {
             for (Part part : parts) {
                 run(part, testbed, new Node.Clients(connections, pipeline));
@@ -183,7 +201,7 @@ public final class ScaleCommand implements Callable<Integer> {
         switch (part) {
             case KEYS -> {
                 for (long count : keys) {
-                    manyKeys.apply(count).loaded();
+                    manyKeys.apply(count).loaded(workloads, rounds);
                 }
             }
             case GROWN -> {

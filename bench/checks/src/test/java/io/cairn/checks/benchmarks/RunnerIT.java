@@ -148,8 +148,10 @@ class RunnerIT {
     @Test
     void measuresManyKeysInAKeptDataset() {
         String printed = print("scale --servers cairn --memory 0 --parts keys --keys 2000 --clients 3 --seconds 1"
-                + " --warmup 0 --data " + directory);
-        assertTrue(printed.contains("GET after the SETs"), printed);
+                + " --rounds 1 --warmup 0 --data " + directory);
+        for (String row : List.of("ready after", "GET absent", "SET new", "SET existing", "GET after the SETs")) {
+            assertTrue(printed.contains(row), printed);
+        }
         assertTrue(Files.isDirectory(directory.resolve("cairn_string-2000x1-short")), printed);
     }
 
