@@ -19,7 +19,7 @@ final class UpdateRates {
     /** The number of updates in one period that makes a key hot. */
     static final int HOT_UPDATES = 32;
 
-    static final long PERIOD_MILLIS = 30_000;
+    static final long PERIOD_MILLIS = 60_000;
 
     /** Packing saves about as much CPU time in one scan as it costs in this many updates. */
     static final int UPDATES_PER_SCAN = 4;

@@ -43,8 +43,8 @@ final class UpdateRatesTest {
         for (int i = 0; i < 6_000_000; i++) {
             update(hashes, (int) Math.pow(hashes.length, random.nextDouble()) - 1, i / 20);
         }
-        assertEquals(1000, hot.get(0, 1000).cardinality());
-        assertTrue(hot.length() < 5000, "the highest hot rank: " + hot.length());
+        assertEquals(2000, hot.get(0, 2000).cardinality());
+        assertTrue(hot.length() < 10_000, "the highest hot rank: " + hot.length());
     }
 
     private void update(int[] hashes, int key, long millis) {
