@@ -199,6 +199,28 @@ class FormerVersionIT {
         }
     }
 
+    /** The sample has only these keys, each with an element of 100 bytes. A field of {@code timed} expires in 2100. */
+    @Test
+    void keepsSmallValuesOfRelease12InRowsUntilTheyAreLoadedAgain() throws IOException {
+        unpack("former/1.2.0-long-elements.zip", directory);
+        DumpDigest.Sum expected = digest(directory.resolve("expected.rdb"));
+        Path data = directory.resolve("data");
+        requireHealthy(data);
+        try (RunningServer server = RunningServer.start("--dir", data.toString());
+                RespClient client = new RespClient(server.port())) {
+            assertEquals(expected, saved(client, data));
+            for (String key : List.of("hash", "timed", "set", "zset")) {
+                String encoding = client.text("OBJECT", "ENCODING", key);
+                assertTrue(client.text("DEBUG", "OBJECT", key).contains("in_rows:1"), key);
+                client.succeed("RESTORE", key, 0, client.succeed("DUMP", key), "REPLACE");
+                assertTrue(client.text("DEBUG", "OBJECT", key).contains("in_rows:0"), key);
+                assertEquals(encoding, client.text("OBJECT", "ENCODING", key));
+            }
+            assertEquals(expected, saved(client, data));
+        }
+        requireHealthy(data);
+    }
+
     /** Only the refusal of a repair shows the known peers. */
     @Test
     void knowsThePeersOfRelease12() throws IOException {

@@ -62,7 +62,8 @@ final class ShopData {
         }
         for (int i = 0; i < 30; i++) {
             for (String type : List.of("hash", "set", "zset", "list", "stream")) {
-                add(type, "shop:" + type + ":" + i, i % 5 == 0 ? 150 : 5, 70);
+                // A hash, set or sorted set of five elements is in rows only if they are long.
+                add(type, "shop:" + type + ":" + i, i % 5 == 0 ? 150 : 5, i % 5 == 1 ? 420 : 70);
             }
         }
         set("report:annual", 100_000);

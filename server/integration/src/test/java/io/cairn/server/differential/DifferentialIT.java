@@ -95,7 +95,8 @@ final class DifferentialIT {
     @Seeded(runs = 1, longRuns = 20)
     void answersAsARealServerDoesWithLongValuesOnDisk(long seed) throws IOException {
         List<CommandGenerator> generators = new ArrayList<>(Families.generators());
-        generators.addAll(List.of(new StringGenerator(), new KeyGenerator(), new KeyGenerator(), new PackingGenerator()));
+        generators.addAll(
+                List.of(new StringGenerator(), new KeyGenerator(), new KeyGenerator(), new PackingGenerator()));
         RowStore store = RocksRowStore.open(
                 directory.resolve("rows"), RocksOptions.small().withRowCacheBytes(0));
         Path log = Files.createDirectory(directory.resolve("log"));
