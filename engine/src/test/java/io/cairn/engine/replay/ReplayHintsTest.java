@@ -27,12 +27,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica gets the hints of its primary, and a stream that may have been altered so that their data differs. */
 class ReplayHintsTest {
     private static final int KEYS = 3000;
 
     private final SimpleCommands commands = new SimpleCommands();
+    private boolean isInCluster;
 
     @TempDir
     private Path directory;
@@ -50,7 +52,7 @@ class ReplayHintsTest {
                 TestClock.following(() -> 1),
                 EngineOptions::randomId,
                 Limits.DEFAULT);
-        return Engine.open(options, commands, SnapshotSource.NONE);
+        return Engine.open(isInCluster ? options.inSlots() : options, commands, SnapshotSource.NONE);
     }
 
     private static HintLog hints(Engine engine) {
@@ -102,8 +104,10 @@ class ReplayHintsTest {
         }
     }
 
-    @Test
-    void usesTheHintsOfAllFullBlocks() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void usesTheHintsOfAllFullBlocks(boolean inCluster) throws IOException {
+        isInCluster = inCluster;
         try (Engine replica = open("replica", 0)) {
             replicate(replica, stream -> stream);
             assertTrue(
