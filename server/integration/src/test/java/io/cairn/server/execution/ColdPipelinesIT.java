@@ -96,7 +96,8 @@ final class ColdPipelinesIT {
         }
         assertTrue(reads.get() >= key, reads + " reads");
         // The row cache refuses a loaded row if another client has written a key with the same stamp meanwhile.
-        assertTrue(commitsOnPool.get() < connections, commitsOnPool + " commits");
+        // The rest of that pipeline then runs on the pool, where each STRLEN commits the write before it.
+        assertTrue(commitsOnPool.get() <= connections / 2 * DEPTH, commitsOnPool + " commits");
     }
 
     @Test
