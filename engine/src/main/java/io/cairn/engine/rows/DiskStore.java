@@ -2,10 +2,8 @@ package io.cairn.engine.rows;
 
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link RowStore} whose rows are in files and survive a restart. It adds flushes, compactions and integrity checks.
@@ -44,15 +42,6 @@ public interface DiskStore extends RowStore {
      * @param versionOfElements maps a META row to the version whose rows are read by point lookups, or to -1
      */
     void refillCaches(ToLongFunction<byte[]> versionOfElements);
-
-    /**
-     * Returns the condition for which commands must wait if a short refill is in progress and many have missed the cache,
-     * so that it ends sooner. Otherwise it returns null. Neither this method nor the condition blocks.
-     *
-     * @param commands the number of client commands that are about to read from disk
-     */
-    @Nullable
-    BooleanSupplier yieldToRefill(int commands);
 
     /** Whether the filter of all keys is in use. */
     KeyFilterState keyFilterState();

@@ -3,7 +3,6 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.Keyspace;
-import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.SplitRow;
 import java.util.ArrayList;
@@ -12,7 +11,6 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -40,11 +38,6 @@ public final class RowPrefetcher {
     /** Whether the current store reads from a disk. Otherwise there is nothing to prefetch. */
     public boolean hasDisk() {
         return context.keyspace().readPool() != null;
-    }
-
-    /** See {@link DiskStore#yieldToRefill}. */
-    public @Nullable BooleanSupplier yieldToRefill(int commands) {
-        return context.keyspace().store() instanceof DiskStore disk ? disk.yieldToRefill(commands) : null;
     }
 
     /** The number of threads that a pool may use for disk reads now. */

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * {@code HOT_ROWS}.
  *
  * <p>The keys, and each large collection in the order of the {@link CollectionQueue}, are scanned in several key ranges
- * at once. While a short refill loads all data, {@link MissThrottle} leaves it the CPUs.
+ * at once.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -59,7 +59,6 @@ final class CacheRefill {
     private final Function<Predicate<Family>, CacheWarmer> warmers;
     private final CollectionQueue collections =
             new CollectionQueue(Runtime.getRuntime().maxMemory());
-    private final MissThrottle misses;
     private final Path hint;
     private volatile @Nullable Thread thread;
     private volatile int scanThreads = WarmupPace.THREADS;
@@ -70,9 +69,7 @@ final class CacheRefill {
             RocksDatabase database,
             Path directory,
             CachedRows cache,
-            Function<Predicate<Family>, CacheWarmer> warmers,
-            MissThrottle misses) {
-        this.misses = misses;
+            Function<Predicate<Family>, CacheWarmer> warmers) {
         this.database = database;
         this.hint = directory.resolve("HOT_ROWS");
         this.cache = cache;
@@ -113,12 +110,7 @@ final class CacheRefill {
         RowCache keys = cache.of(RowCache.Kind.METAS);
         RowCache elements = cache.of(RowCache.Kind.ELEMENTS);
         RefillDemand demand = new RefillDemand(keys, elements, collections::isServingRequest, Stopwatch::nanos);
-        CacheWarmer warmer = warmers.apply(family -> {
-            if (demand.isDispensable(Family.META) && demand.isDispensable(Family.ROWS)) {
-                misses.end(); // the scans nearly stop, and would prevent none of the remaining misses
-            }
-            return demand.isDispensable(family);
-        });
+        CacheWarmer warmer = warmers.apply(demand::isDispensable);
         Thread loader = null;
         try {
             prepare(warmer);
@@ -134,7 +126,6 @@ final class CacheRefill {
                 Threads.join(loader);
             }
             collections.close();
-            misses.end();
         }
     }
 
@@ -148,7 +139,6 @@ final class CacheRefill {
         if (isShort()) {
             // Further threads would only delay the JIT compiler, for whose code they are waiting.
             scanThreads = Math.min(scanThreads, Runtime.getRuntime().availableProcessors());
-            misses.begin();
         }
     }
 

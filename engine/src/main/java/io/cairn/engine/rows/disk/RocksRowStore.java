@@ -39,7 +39,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
@@ -262,11 +261,6 @@ public final class RocksRowStore implements DiskStore {
     @Override
     public KeyFilterState keyFilterState() {
         return keyFilter.state();
-    }
-
-    @Override
-    public @Nullable BooleanSupplier yieldToRefill(int commands) {
-        return caches.misses().admit(commands);
     }
 
     @Override

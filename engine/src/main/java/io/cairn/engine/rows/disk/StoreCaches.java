@@ -49,7 +49,6 @@ final class StoreCaches {
 
     private final CommitListener[] rowCaches;
 
-    private final MissThrottle misses;
     private final @Nullable CacheRefill refill;
 
     /** @param writing the lock that every commit holds */
@@ -73,8 +72,7 @@ final class StoreCaches {
                 buffer,
                 writing,
                 new WarmupPace(database, isDispensable));
-        this.misses = new MissThrottle(database.reads()::isSlow);
-        this.refill = rows == null ? null : new CacheRefill(database, directory, rows, warmers, misses);
+        this.refill = rows == null ? null : new CacheRefill(database, directory, rows, warmers);
         this.listeners = present(randomKeys, ranges);
         this.rowCaches = present(metas, elements, nodes);
     }
@@ -109,10 +107,6 @@ final class StoreCaches {
     /** The memory that the row cache holds. */
     long rowCacheBytes() {
         return rows == null ? 0 : rows.bytes();
-    }
-
-    MissThrottle misses() {
-        return misses;
     }
 
     RandomKeys randomKeys() {

@@ -86,7 +86,6 @@ class CacheRefillTest {
         });
         store.refillCaches(row -> -1);
         held.get(2, TimeUnit.MINUTES);
-        assertNull(store.yieldToRefill(1));
         assertArrayEquals(value(1), meta(1, ReadOptions.DISK));
 
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);

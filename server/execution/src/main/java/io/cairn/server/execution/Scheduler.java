@@ -12,7 +12,6 @@ import io.cairn.server.stats.Counters;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,14 +75,7 @@ public final class Scheduler implements AutoCloseable {
      */
     public void submit(
             Session session, List<Request> requests, long heapBytes, boolean mayReturn, Completion completion) {
-        PooledRun run = new PooledRun(session, requests, heapBytes, mayReturn, prefetcher, busy, completion);
-        BooleanSupplier mayRead =
-                lane(session, run.next()) == WorkerPool.Lane.DISK ? prefetcher.yieldToRefill(requests.size()) : null;
-        if (mayRead == null) {
-            schedule(run);
-        } else {
-            park(mayRead::getAsBoolean, () -> schedule(run));
-        }
+        schedule(new PooledRun(session, requests, heapBytes, mayReturn, prefetcher, busy, completion));
     }
 
     /** Number of clients waiting for a thread. */

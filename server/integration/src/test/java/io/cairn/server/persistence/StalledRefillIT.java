@@ -13,12 +13,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Misses yield to the refill of the cache after a start, but they do not depend on its end. */
+/** Cache misses after a start do not depend on the progress of the refill. */
 final class StalledRefillIT {
     private static final int KEYS = 200_000;
     private static final int KEYS_PER_COMMAND = 1000;
-
-    /** More than the misses that may run at once. */
     private static final int READS = 500;
 
     @TempDir
