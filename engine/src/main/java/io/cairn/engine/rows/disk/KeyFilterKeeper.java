@@ -6,6 +6,7 @@ import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
+import io.cairn.engine.rows.rocks.FamilyFiles;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.SstIngester;
 import io.cairn.platform.threads.Threads;
@@ -45,6 +46,9 @@ final class KeyFilterKeeper {
 
     private static final int MARGIN_SHARE = 16;
 
+    /** On average, the properties of at most about this many files are read per period. */
+    private static final int FILES_PER_PERIOD = 50;
+
     /** A save takes at most this fraction of the free disk space. */
     private static final int DISK_SHARE = 4;
 
@@ -64,7 +68,9 @@ final class KeyFilterKeeper {
     private volatile boolean isClosed;
 
     // Guarded by this.
-    private long uncountedKeys; // by how much RocksDB's estimate was too low at the last scan
+    private long uncountedKeys; // by how much the estimate was too low at the last scan
+    private FamilyFiles metaFiles = FamilyFiles.UNKNOWN;
+    private long listedNanos = Stopwatch.nanos();
     private long garbageBytes;
     private long retryNanos = MIN_RETRY_NANOS;
     private long notBeforeNanos = Stopwatch.nanos();
@@ -163,12 +169,15 @@ final class KeyFilterKeeper {
             }
             return;
         }
-        long estimate = database.estimatedRows(Family.META) + uncountedKeys;
+        if (!isIntact() || (filter.isReady() && !sizes.isRebuildDue(filter.bytes(), filter.entries(), 0))) {
+            return; // the number of keys makes no difference
+        }
+        long estimate = estimatedKeys() + uncountedKeys;
         long keys = filter.isReady() ? Math.min(estimate, filter.entries()) : estimate;
         boolean isDue =
                 filter.isReady() ? sizes.isRebuildDue(filter.bytes(), filter.entries(), keys) : sizes.fits(keys);
         long bytes = sizes.bytesFor(keys);
-        if (isDue && isIntact() && hasRoom(bytes - filter.bytes())) {
+        if (isDue && hasRoom(bytes - filter.bytes())) {
             isBuilding = true;
             if (!hasRoom(bytes)) {
                 release();
@@ -177,6 +186,16 @@ final class KeyFilterKeeper {
                 build(bytes);
             }
         }
+    }
+
+    /** Adds up all files. RocksDB's own estimate extrapolates from a few, and can be wrong by a large factor. */
+    private long estimatedKeys() {
+        long periods = metaFiles.files().size() / FILES_PER_PERIOD;
+        if (Stopwatch.nanos() - listedNanos >= periods * PERIOD_NANOS) {
+            metaFiles = metaFiles.updated(database, Family.META);
+            listedNanos = Stopwatch.nanos();
+        }
+        return Math.max(0, metaFiles.sum(file -> file.rows() - file.deletions()));
     }
 
     private void build(long bytes) {
@@ -200,7 +219,7 @@ final class KeyFilterKeeper {
         WarmupPace pace = new WarmupPace(database, family -> false);
         long rowBytes = pace.rowBytes(Family.META, false);
         long[] hashes = new long[BloomBits.BATCH_HASHES];
-        long estimate = database.estimatedRows(Family.META);
+        long estimate = estimatedKeys();
         long keys = 0;
         for (byte[] from = {}; from != null; ) {
             try (RowCursor rows = database.cursor(Family.META, from, null, ReadOptions.DISK_ONCE)) {
@@ -220,7 +239,7 @@ final class KeyFilterKeeper {
                 from = rows.valid() ? rows.key() : null;
             }
         }
-        uncountedKeys = Math.max(0, keys - Math.max(estimate, database.estimatedRows(Family.META)));
+        uncountedKeys = Math.max(0, keys - Math.max(estimate, estimatedKeys()));
         return isIntact();
     }
 
