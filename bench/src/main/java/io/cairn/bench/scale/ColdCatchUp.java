@@ -30,7 +30,8 @@ record ColdCatchUp(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset
         if (products.isEmpty()) {
             return;
         }
-        Product current = new Product("cairn", Scratch.root(), List.of());
+        // With so small a row cache, the primary records hints and builds no key filter.
+        Product current = new Product("cairn", Scratch.root(), List.of("--rocksdb-row-cache-bytes", "8mb"));
         Path before = testbed.directory(products.get(products.size() - 1), Dataset.of(strings));
         Path after = before.resolveSibling(before.getFileName() + "_overwrites-" + overwrites);
         if (!Files.isDirectory(after)) {
@@ -41,17 +42,18 @@ record ColdCatchUp(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset
         testbed.runOnCairn(title, null, product -> {
             try (Node primary = testbed.startOnCopy(current, after, testbed.megabytes(), SlowDisk.LOCAL);
                     Node replica = testbed.startOnCopy(product, before, testbed.megabytes(), disk)) {
+                awaitKeyFilter(replica.server());
                 current.awaitCompactions(primary.server());
                 measure(primary.server(), replica);
             }
         });
     }
 
-    /** The server has no memory limit, so it reads from the page cache. Its small row cache makes it record hints. */
+    /** The server has no memory limit, so it reads from the page cache. */
     private void overwrite(Product product, Path before, Path after) throws IOException, InterruptedException {
         Path directory = testbed.newDirectory();
         Datasets.copy(before, directory);
-        ServerProcess server = product.with("--rocksdb-row-cache-bytes", "16mb").server(directory, 0);
+        ServerProcess server = product.server(directory, 0);
         try (Node primary = new Node(product, server, null, false)) {
             server.start();
             primary.complete(clients, overwrites, strings.overwrites());
@@ -59,6 +61,13 @@ record ColdCatchUp(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset
             server.stop();
         }
         Files.move(directory, after, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    /** Only the first start on a dataset scans its keys, and a restart does not. */
+    private static void awaitKeyFilter(ServerProcess server) throws InterruptedException {
+        while ("building".equals(server.info("rows", "key_filter_state"))) {
+            Thread.sleep(POLL_MILLIS);
+        }
     }
 
     /** The time includes the restart. The measurement ends after {@code --write-seconds} at the latest. */
