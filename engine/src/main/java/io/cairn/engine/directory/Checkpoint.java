@@ -8,20 +8,15 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
-import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.rocks.FileChecksums;
-import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.engine.types.Libraries;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.wal.Pin;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.BitSet;
@@ -187,43 +182,36 @@ public final class Checkpoint implements Closeable {
 
     /** Sends every key of the given slots to the sink, slot by slot. Requires cluster mode. */
     public void drain(BitSet slots, EntrySink sink) throws IOException {
-        for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-            if (state.keysOf(slot) > 0) {
-                drain(slot, SystemRows.EMPTY, key -> true, sink);
-            }
+        BitSet withKeys = new BitSet();
+        slots.stream().filter(slot -> state.keysOf(slot) > 0).forEach(withKeys::set);
+        try (KeyScan scan = scan(withKeys, 0, SystemRows.EMPTY)) {
+            scan.drain(key -> true, sink);
         }
     }
 
     /**
-     * Sends keys to the sink in key order, starting at {@code first}, for as long as {@code continues} accepts them. A
-     * value is read only after its key has been accepted, so the caller knows which key an error concerns.
+     * Sends keys to the sink in key order, starting at {@code first}, for as long as {@code continues} accepts them. An
+     * unreadable value fails only after its key has been accepted, so the caller knows which key an error concerns.
      *
      * @param space a database, or a slot in cluster mode
      * @return the key that was not accepted, or null if there are no more keys
      */
     public byte @Nullable [] drain(int space, byte[] first, Predicate<byte[]> continues, EntrySink sink)
             throws IOException {
-        int db = state.hasSlots() ? 0 : space;
-        int namespace = state.namespace(space);
-        byte[] end = SystemRows.namespaceStart(namespace + 1);
-        try (RowCursor rows = view.cursor(Family.META, MetaKey.of(namespace, first), end, ReadOptions.DISK_ONCE)) {
-            for (rows.seekToFirst(); rows.valid(); rows.next()) {
-                if (abandoned) {
-                    throw new InterruptedIOException("checkpoint read was cancelled");
-                }
-                byte[] key = MetaKey.name(rows.key());
-                if (!continues.test(key)) {
-                    return key;
-                }
-                DataTypes.drain(db, key, rows.value(), view, sink);
-            }
+        BitSet spaces = new BitSet();
+        spaces.set(space);
+        try (KeyScan scan = scan(spaces, space, first)) {
+            return scan.drain(continues, sink);
         }
-        return null;
     }
 
     /** Starts a scan of the keys that {@link #drain(EntrySink)} sends, from a key in a space onwards. */
     public KeyScan scan(int fromSpace, byte[] fromKey) {
-        return new KeyScan(view, state, spaces(), fromSpace, fromKey, () -> abandoned);
+        return scan(spaces(), fromSpace, fromKey);
+    }
+
+    private KeyScan scan(BitSet spaces, int fromSpace, byte[] fromKey) {
+        return new KeyScan(view, state, spaces, fromSpace, fromKey, () -> abandoned);
     }
 
     /** The current access statistics of a key that a {@link #scan} has returned, or null if there are none. */

@@ -13,7 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive keys of a checkpoint. Their meta rows have been read, and their elements are read on demand.
+ * Consecutive keys of a checkpoint. Their meta rows have been read, and the elements of large values are read on
+ * demand.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -22,15 +23,14 @@ public final class KeyRange {
      * A key with its meta row.
      *
      * @param space the key's slot in cluster mode, otherwise its database
+     * @param rows the view from which its elements are read
      */
-    public record Key(int space, int db, byte[] name, byte[] row) {}
+    public record Key(int space, int db, byte[] name, byte[] row, RowView rows) {}
 
-    private final RowView view;
     private final List<Key> keys;
     private long rowsRead;
 
-    KeyRange(RowView view, List<Key> keys) {
-        this.view = view;
+    KeyRange(List<Key> keys) {
         this.keys = keys;
     }
 
@@ -42,7 +42,7 @@ public final class KeyRange {
     /** Sends one of the keys to a sink. */
     public void drain(Key key, EntrySink sink) throws IOException {
         rowsRead++;
-        RowView elements = MetaRow.inRows(key.row()) ? new CountingView(key) : view;
+        RowView elements = MetaRow.inRows(key.row()) ? new CountingView(key) : key.rows();
         DataTypes.drain(key.db(), key.name(), key.row(), elements, sink);
     }
 
@@ -54,9 +54,11 @@ public final class KeyRange {
     /** Counts one row per element. A sorted set is read from SCORES, which has as many rows for it as ROWS. */
     private final class CountingView implements RowView {
         private final Family counted;
+        private final RowView view;
 
         CountingView(Key key) {
             counted = DataTypes.of(key.row()).drainedFamily();
+            view = key.rows();
         }
 
         @Override

@@ -11,6 +11,7 @@ import io.cairn.engine.rows.JoinedCursor;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.ScanPool;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.rocks.InspectedStore;
 import io.cairn.platform.files.FsDirectory;
@@ -92,6 +93,11 @@ public final class StoppedDirectory {
             return family == Family.META
                     ? JoinedCursor.over(rows, from, to, mode)
                     : rows.cursor(family, from, to, mode);
+        }
+
+        @Override
+        public @Nullable ScanPool scanPool() {
+            return rows.scanPool();
         }
 
         @Override

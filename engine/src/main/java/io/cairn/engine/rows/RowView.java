@@ -65,6 +65,11 @@ public interface RowView extends AutoCloseable {
         return 0;
     }
 
+    /** Returns the threads that read ahead of a scan of all keys, or null if this view needs or allows none. */
+    default @Nullable ScanPool scanPool() {
+        return null;
+    }
+
     @Override
     void close();
 }

@@ -15,6 +15,7 @@ import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.engine.types.Libraries;
+import io.cairn.engine.types.ValueReadAhead;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Arrays;
@@ -133,15 +134,25 @@ public final class ReadableKeys {
 
     private void copyRange(RowRange range, EntrySink sink) throws IOException {
         try (ReadableRows keys = new ReadableRows(rows, range, this::nameIfThereIsRoom);
-                ReadableValues values = new ReadableValues(rows, range.to())) {
-            for (; keys.valid(); keys.next()) {
-                if (keys.isInCorruptRange()) {
-                    rows.skipCachedKey(keys.key());
-                }
-                copyKey(values, keys.key(), keys.value(), sink);
+                ReadableValues values = new ReadableValues(rows, range.to());
+                ValueReadAhead ahead = new ValueReadAhead(rows, () -> take(keys))) {
+            for (ValueReadAhead.Key key = ahead.next(); key != null; key = ahead.next()) {
+                copyKey(values, key.metaKey(), key, sink);
             }
             keys.corruptRanges().forEach(corrupt -> corruptRanges.put(corrupt.from(), corrupt));
         }
+    }
+
+    private ValueReadAhead.@Nullable Key take(ReadableRows keys) {
+        if (!keys.valid()) {
+            return null;
+        }
+        if (keys.isInCorruptRange()) {
+            rows.skipCachedKey(keys.key());
+        }
+        ValueReadAhead.Key key = new ValueReadAhead.Key(space(keys.key()), keys.key(), keys.value(), rows);
+        keys.next();
+        return key;
     }
 
     private void copyCachedKeys(EntrySink sink) throws IOException {
@@ -156,7 +167,7 @@ public final class ReadableKeys {
         }
     }
 
-    private void copyKey(ReadableValues values, byte[] metaKey, byte @Nullable [] scanned, EntrySink sink)
+    private void copyKey(ReadableValues values, byte[] metaKey, ValueReadAhead.@Nullable Key scanned, EntrySink sink)
             throws IOException {
         if (isCancelled.getAsBoolean()) {
             throw new InterruptedIOException("the copy was cancelled");

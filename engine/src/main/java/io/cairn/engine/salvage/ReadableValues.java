@@ -11,6 +11,7 @@ import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.types.DataTypes;
+import io.cairn.engine.types.ValueReadAhead;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Objects;
@@ -39,15 +40,17 @@ final class ReadableValues implements AutoCloseable {
     /**
      * Sends a key to the sink, and returns its meta row. Returns null and sends nothing if the value is unreadable.
      *
-     * @param scanned the meta row or its head, or null if it must be looked up
+     * @param scanned the key with its meta row or head, or null if that must be looked up
      */
-    byte @Nullable [] copy(int db, byte[] metaKey, byte @Nullable [] scanned, EntrySink sink) throws IOException {
+    byte @Nullable [] copy(int db, byte[] metaKey, ValueReadAhead.@Nullable Key scanned, EntrySink sink)
+            throws IOException {
         byte[] key = MetaKey.name(metaKey);
+        RowView elements = scanned == null ? rows : scanned.rows();
         byte[] row;
         boolean isScannable;
         try {
-            row = completeRow(metaKey, scanned);
-            isScannable = !MetaRow.inRows(row) || isScannable(db, key, row);
+            row = completeRow(metaKey, scanned == null ? null : scanned.row());
+            isScannable = !MetaRow.inRows(row) || isScannable(db, key, row, elements);
             if (!isScannable) {
                 DataTypes.requireAllRows(row, readable);
             }
@@ -55,7 +58,7 @@ final class ReadableValues implements AutoCloseable {
             return null; // the caller reports the loss
         }
         if (isScannable) {
-            DataTypes.drain(db, key, row, rows, sink);
+            DataTypes.drain(db, key, row, elements, sink);
         } else {
             DataTypes.drainReadable(db, key, row, readable, sink);
         }
@@ -83,9 +86,9 @@ final class ReadableValues implements AutoCloseable {
         return longValues.valid() && Arrays.equals(longValues.key(), metaKey) ? longValues.value() : null;
     }
 
-    private boolean isScannable(int db, byte[] key, byte[] row) throws IOException {
+    private static boolean isScannable(int db, byte[] key, byte[] row, RowView elements) throws IOException {
         try {
-            DataTypes.drain(db, key, row, rows, new EntrySink.Discarding());
+            DataTypes.drain(db, key, row, elements, new EntrySink.Discarding());
             return true;
         } catch (CorruptStoreException e) {
             return false;

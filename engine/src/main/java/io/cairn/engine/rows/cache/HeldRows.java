@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.cache;
 
+import io.cairn.engine.rows.IndexedCursor;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;

@@ -9,12 +9,14 @@ import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.ScanPool;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.HeldRows;
 import io.cairn.engine.rows.cache.RangeCache;
 import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.engine.rows.rocks.ScanThreads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -24,11 +26,12 @@ import org.jspecify.annotations.Nullable;
  * The rows of a live store as a repair reads them. The row cache, the range cache and the block cache keep their content
  * until this view is closed, and their rows count as readable where the files are not.
  *
- * <p><i>Confined to the repairing thread.</i>
+ * <p><i>Confined to the repairing thread</i>, except for {@link #cursor}.
  */
 final class RepairView implements RowView {
     private final DiskStore store;
     private final RocksDatabase database;
+    private final ScanPool scanPool;
     private final WriteBuffer buffer;
     private final @Nullable HeldRows held;
     private final @Nullable RangeCache ranges;
@@ -41,6 +44,7 @@ final class RepairView implements RowView {
             @Nullable RangeCache ranges) {
         this.store = store;
         this.database = database;
+        this.scanPool = ScanThreads.poolOf(database);
         this.buffer = buffer;
         this.held = cached == null ? null : cached.hold(MemoryBudget.spareHeapBytes() / 4);
         this.ranges = ranges;
@@ -57,6 +61,11 @@ final class RepairView implements RowView {
     @Override
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
         return store.get(family, key, mode);
+    }
+
+    @Override
+    public ScanPool scanPool() {
+        return scanPool;
     }
 
     @Override
@@ -110,6 +119,7 @@ final class RepairView implements RowView {
     /** Releases the caches, and leaves the store open. */
     @Override
     public void close() {
+        scanPool.close();
         holdOthers(false);
         if (held != null) {
             held.close();

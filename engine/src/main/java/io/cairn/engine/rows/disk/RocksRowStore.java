@@ -502,7 +502,7 @@ public final class RocksRowStore implements DiskStore {
     @Override
     public RowView checkpoint(Path directory, Consumer<Runnable> guard) {
         link(directory, guard);
-        return RocksCheckpoint.open(directory, options, true).reportingTo(corruption());
+        return RocksCheckpoint.open(directory, options, true).beside(database);
     }
 
     @Override

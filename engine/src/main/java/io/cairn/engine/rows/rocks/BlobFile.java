@@ -74,6 +74,20 @@ final class BlobFile {
                 && Byte.toUnsignedInt(header.get(COMPRESSION_OFFSET)) <= CompressionType.ZSTD_COMPRESSION.getValue();
     }
 
+    /** The number of values in a file, and an estimate of their mean size after decompression. */
+    record Contents(long count, long meanBytes) {}
+
+    static Contents contents(Path file) throws IOException {
+        long end = Files.size(file) - FOOTER_BYTES;
+        try (InputStream in = Files.newInputStream(file)) {
+            in.skipNBytes(end);
+            ByteBuffer footer = read(in, FOOTER_BYTES);
+            long count = footer.getLong(4);
+            require(isIntact(footer, 28) && count > 0, "footer is corrupt or missing", end);
+            return new Contents(count, Math.max(1, (long) (expansion(file) * end / count)));
+        }
+    }
+
     /** The uncompressed size of the first values divided by their stored size. A compressed value starts with the former. */
     static double expansion(Path file) throws IOException {
         long stored = 0;

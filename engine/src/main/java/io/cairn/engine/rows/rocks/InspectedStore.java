@@ -5,6 +5,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.ScanPool;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -38,11 +39,13 @@ public final class InspectedStore implements RowView {
 
     private final Path directory;
     private RocksDatabase database;
+    private ScanPool scanPool;
     private @Nullable Path temporary;
 
     private InspectedStore(Path directory, RocksDatabase database) {
         this.directory = directory;
         this.database = database;
+        this.scanPool = ScanThreads.poolOf(database);
     }
 
     /**
@@ -107,6 +110,8 @@ public final class InspectedStore implements RowView {
             SstIngester unused = new SstIngester(writable, writer, copy); // its constructor completes the flush
         }
         database = openReadOnly(copy);
+        scanPool.close();
+        scanPool = ScanThreads.poolOf(database);
         return true;
     }
 
@@ -116,12 +121,18 @@ public final class InspectedStore implements RowView {
     }
 
     @Override
+    public ScanPool scanPool() {
+        return scanPool;
+    }
+
+    @Override
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         return database.cursor(family, from, to, mode);
     }
 
     @Override
     public void close() {
+        scanPool.close();
         database.close();
         Path copy = temporary;
         temporary = null;

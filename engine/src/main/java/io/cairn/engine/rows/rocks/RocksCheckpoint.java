@@ -1,11 +1,11 @@
 package io.cairn.engine.rows.rocks;
 
-import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.JoinedCursor;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.ScanPool;
 import io.cairn.engine.rows.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,11 +21,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RocksCheckpoint implements RowView {
     private final RocksDatabase database;
+    private final ScanPool scanPool;
     private final Path directory;
     private final boolean links;
 
     private RocksCheckpoint(RocksDatabase database, Path directory, boolean links) {
         this.database = database;
+        this.scanPool = ScanThreads.poolOf(database);
         this.directory = directory;
         this.links = links;
     }
@@ -54,15 +56,21 @@ public final class RocksCheckpoint implements RowView {
         }
     }
 
-    /** Reports corruption to the store that has the same files, and returns this view. */
-    public RocksCheckpoint reportingTo(Corruption ofStore) {
-        database.corruption(ofStore);
+    /** Reports corruption to the live database that has the same files, yields to its reads, and returns this view. */
+    public RocksCheckpoint beside(RocksDatabase live) {
+        database.corruption(live.corruption());
+        scanPool.yieldTo(live.reads());
         return this;
     }
 
     @Override
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
         return database.getComplete(family, key, mode);
+    }
+
+    @Override
+    public ScanPool scanPool() {
+        return scanPool;
     }
 
     @Override
@@ -80,6 +88,7 @@ public final class RocksCheckpoint implements RowView {
 
     @Override
     public void close() {
+        scanPool.close();
         if (database.close() && links) {
             remove(directory);
         }

@@ -4,6 +4,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.ScanPool;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -24,11 +25,13 @@ import org.rocksdb.CompactionStyle;
 public final class SalvagedStore implements RowView {
     private final Path temporary;
     private final RocksDatabase database;
+    private final ScanPool scanPool;
     private final Map<byte[], byte[]> stateRows;
 
     private SalvagedStore(Path temporary, RocksDatabase database, Map<byte[], byte[]> stateRows) {
         this.temporary = temporary;
         this.database = database;
+        this.scanPool = ScanThreads.poolOf(database);
         this.stateRows = stateRows;
     }
 
@@ -99,6 +102,11 @@ public final class SalvagedStore implements RowView {
     }
 
     @Override
+    public ScanPool scanPool() {
+        return scanPool;
+    }
+
+    @Override
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         return database.cursor(family, from, to, mode);
     }
@@ -110,6 +118,7 @@ public final class SalvagedStore implements RowView {
 
     @Override
     public void close() {
+        scanPool.close();
         if (database.close()) {
             RocksCheckpoint.remove(temporary);
         }

@@ -85,6 +85,9 @@ final class StreamDrain {
 
     private boolean isPlain(StreamPart.State state) {
         boolean plain = state.maxDeletedId().isZero() && state.entriesAdded() == state.length();
+        if (state.groups() == 0) {
+            return plain;
+        }
         try (RowCursor cursor =
                 cursor(StreamRows.start(version, StreamRows.GROUP), StreamRows.end(version, StreamRows.GROUP))) {
             for (cursor.seekToFirst(); plain && cursor.valid(); cursor.next()) {
@@ -109,6 +112,9 @@ final class StreamDrain {
     }
 
     private void groups(StreamPart.State state) throws IOException {
+        if (state.groups() == 0) {
+            return;
+        }
         long groups = 0;
         try (RowCursor cursor =
                 cursor(StreamRows.start(version, StreamRows.GROUP), StreamRows.end(version, StreamRows.GROUP))) {

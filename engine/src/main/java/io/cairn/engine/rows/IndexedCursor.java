@@ -1,6 +1,5 @@
-package io.cairn.engine.rows.cache;
+package io.cairn.engine.rows;
 
-import io.cairn.engine.rows.RowCursor;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.IntFunction;
@@ -10,13 +9,13 @@ import java.util.function.IntFunction;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class IndexedCursor implements RowCursor {
+public final class IndexedCursor implements RowCursor {
     private final int size;
     private final IntFunction<byte[]> keys;
     private final IntFunction<byte[]> values;
     private int at = -1;
 
-    IndexedCursor(int size, IntFunction<byte[]> keys, IntFunction<byte[]> values) {
+    public IndexedCursor(int size, IntFunction<byte[]> keys, IntFunction<byte[]> values) {
         this.size = size;
         this.keys = keys;
         this.values = values;
@@ -78,6 +77,6 @@ final class IndexedCursor implements RowCursor {
 
     @Override
     public void close() {
-        // The rows belong to a cache.
+        // The rows belong to the caller.
     }
 }
