@@ -20,6 +20,9 @@ import java.util.List;
 final class DroppedRows {
     private static final int PREFETCHED = 128;
 
+    /** The rows of all prefetched versions must stay in the block cache. Larger ones are read sequentially. */
+    private static final int FIRST_BYTES = 24 << 10;
+
     private final EngineContext context;
     private final ThreadLocal<SortedPrefetch> prefetch;
     private long freedBytes; // by the current call; guarded by this
@@ -74,7 +77,13 @@ final class DroppedRows {
         byte[] to = SystemRows.versionStart(version + 1);
         for (Family family : List.of(Family.ROWS, Family.SCORES)) {
             try (RowCursor cursor = store.cursor(family, from, to, ReadOptions.PREFETCH)) {
-                cursor.seekToFirst();
+                long bytes = 0;
+                for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
+                    bytes += cursor.key().length + cursor.valueBytes();
+                    if (bytes >= FIRST_BYTES) {
+                        break;
+                    }
+                }
             }
         }
     }

@@ -3,7 +3,9 @@ package io.cairn.engine.maintenance;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.batch.DryRun;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.event.Event;
@@ -13,7 +15,6 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
-import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.SkippingCursor;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.hash.Hashes;
@@ -69,6 +70,7 @@ final class Expirer {
 
     private static final long NO_VERSION = -1;
     private static final int KEYS_PER_BATCH = 256;
+    private static final int PREFETCHED_FIELDS = 16;
     private static final long BEHIND_MILLIS = 500;
 
     private static final byte[] HDEL = "HDEL".getBytes(StandardCharsets.US_ASCII);
@@ -102,6 +104,7 @@ final class Expirer {
 
     private final List<ExpiredKey> found = new ArrayList<>(); // expired keys that are not yet sorted and queued
     private long dueSinceMillis; // expiry time of the first key queued since the queue was last empty
+    private final RowPrefetcher prefetcher;
     private final SortedPrefetch prefetch;
     private final Deque<ExpiredKey> hashes = new ArrayDeque<>();
     private byte[] from = SystemRows.EMPTY; // where the index scan resumes
@@ -114,7 +117,8 @@ final class Expirer {
     Expirer(EngineContext context) {
         this.context = context;
         this.batch = new CommittableBatch(context, true);
-        this.prefetch = new SortedPrefetch(new RowPrefetcher(context));
+        this.prefetcher = new RowPrefetcher(context);
+        this.prefetch = new SortedPrefetch(prefetcher);
     }
 
     /** Keys deleted by active expiry, that is, before a command accessed them. */
@@ -299,14 +303,22 @@ final class Expirer {
                 .toList();
     }
 
-    /** Loads the meta row of an entry's key. Deleting a key does not need its value. */
+    /** Loads the rows that an entry needs. Deleting a key does not need its value. */
     private void load(ExpiredKey entry) {
-        RowStore store = context.keyspace().store();
-        int hash = KeyHash.of(entry.namespace(), entry.key());
         if (entry.ofFields()) {
-            store.meta(hash, entry.namespace(), entry.key(), ReadOptions.PREFETCH);
+            prefetcher.load(new DryRun(DryRun.ALL, dry -> removeFirstFields(dry, entry)));
         } else {
-            store.head(hash, entry.namespace(), entry.key(), ReadOptions.PREFETCH);
+            int hash = KeyHash.of(entry.namespace(), entry.key());
+            context.keyspace().store().head(hash, entry.namespace(), entry.key(), ReadOptions.PREFETCH);
+        }
+    }
+
+    private void removeFirstFields(CommandBatch dry, ExpiredKey entry) {
+        int db = context.keyspace().state().database(entry.namespace(), entry.key());
+        dry.mode().quiet(true);
+        byte[] row = db < 0 ? null : dry.write(db, entry.key());
+        if (row != null && MetaRow.inRows(row) && hasExpiredFields(row, dry.nowMillis())) {
+            Hashes.removeExpired(dry, db, entry.key(), row, dry.nowMillis(), PREFETCHED_FIELDS);
         }
     }
 

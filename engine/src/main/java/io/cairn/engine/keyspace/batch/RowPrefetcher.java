@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class RowPrefetcher {
+    /** Adjacent keys often share a block, which concurrent readers would each read from disk. */
+    private static final int ADJACENT_KEYS = 4;
+
     private final EngineContext context;
     private final ParallelReads parallel;
     private final Deque<DryRunner> idleRunners = new ConcurrentLinkedDeque<>();
@@ -88,6 +91,16 @@ public final class RowPrefetcher {
         }
         runInParallel(cold);
         return loaded.get() == cold.size();
+    }
+
+    /** Loads the rows of commands on consecutive keys in parallel. */
+    public void loadForScan(List<DryRun> runs) {
+        List<Runnable> slices = new ArrayList<>();
+        for (int from = 0; from < runs.size(); from += ADJACENT_KEYS) {
+            List<DryRun> slice = runs.subList(from, Math.min(runs.size(), from + ADJACENT_KEYS));
+            slices.add(() -> slice.forEach(this::load));
+        }
+        runInParallel(slices);
     }
 
     private boolean withRunner(Predicate<DryRunner> work) {

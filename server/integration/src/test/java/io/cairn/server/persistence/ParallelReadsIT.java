@@ -15,6 +15,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.server.SlowReads;
 import java.io.IOException;
@@ -257,6 +258,55 @@ final class ParallelReadsIT {
         await("the keys have expired", () -> client.call("DBSIZE").equals(4L + KEYS));
         await("the rows are collected", () -> !hasGarbage());
         assertEquals(Set.of(true, false), ofKeys);
+    }
+
+    @Test
+    void scansOfAllKeysReadInParallel() throws IOException {
+        send(numbered("XADD s# 1-1 f #", MEMBERS));
+        assertParallel("SAVE", "scan-read-.*", () -> client.succeed("SAVE"));
+        try (RunningServer replica = start();
+                RespClient other = new RespClient(replica.port())) {
+            assertParallel("full resync", "scan-read-.*", () -> {
+                other.succeed("REPLICAOF", "127.0.0.1", server.port());
+                awaitInSync(client, other);
+            });
+            assertParallel(
+                    "check-replicas",
+                    "scan-read-.*",
+                    () -> CommandRun.of("check-replicas", "--timeout", 180, "-p", server.port())
+                            .exited(0));
+        }
+    }
+
+    @Test
+    void indexBuildsAndFieldExpiryReadInParallelOnASlowDisk() throws IOException {
+        client.succeed("DEBUG", "SET-ACTIVE-EXPIRE", 0);
+        send(numbered("HSET e# n # f v long " + "x".repeat(5000), MEMBERS));
+        send(numbered("HPEXPIRE e# 1 FIELDS 1 f", MEMBERS));
+        flush(server);
+        Set<String> onPool = ConcurrentHashMap.newKeySet();
+        DiskReads.injectFaults(mode -> {
+            if (isOn("read-.*")) {
+                StackWalker.getInstance().forEach(frame -> onPool.add(frame.getMethodName()));
+            }
+            LockSupport.parkNanos(1_000_000);
+        });
+        client.succeed("DEBUG", "SET-ACTIVE-EXPIRE", 1);
+        await(
+                "the fields have expired",
+                () -> field(client.text("INFO", "stats"), "expired_subkeys").equals("" + MEMBERS));
+        assertTrue(onPool.contains("removeExpired"));
+
+        flush(server);
+        DiskReads reads = server.context().keyspace().readPool().reads();
+        while (!reads.isSlow()) {
+            reads.end(ReadOptions.DISK, reads.begin(ReadOptions.DISK));
+        }
+        send(List.of("FT.CREATE numbers PREFIX 1 e SCHEMA n NUMERIC"));
+        await(
+                "the index is complete",
+                () -> List.of((long) MEMBERS).equals(client.call("FT.SEARCH", "numbers", "*", "LIMIT", 0, 0)));
+        assertTrue(onPool.contains("loadFields"));
     }
 
     private boolean hasGarbage() {

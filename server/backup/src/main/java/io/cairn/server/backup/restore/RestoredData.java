@@ -5,9 +5,14 @@ import static io.cairn.server.command.TextBytes.ascii;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.batch.DryRun;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.types.DataTypes;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.Configuration;
@@ -17,9 +22,11 @@ import io.cairn.server.replay.FileCommands;
 import java.io.Closeable;
 import java.io.Flushable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -30,6 +37,10 @@ import java.util.Objects;
 public final class RestoredData implements Closeable {
     /** The time at which keys are read, so that expired ones are visible too. */
     private static final long LONG_AGO_MILLIS = 1;
+
+    private static final int PREFETCHED_KEYS = 128;
+    private static final int PREFETCHED_ELEMENTS = 1024;
+    private static final int PREFETCHED_VALUE_BYTES = 64 << 10;
 
     /** Receives commands. */
     public interface Sink {
@@ -74,13 +85,18 @@ public final class RestoredData implements Closeable {
         long keys = 0;
         long expired = 0;
         CommittableBatch batch = new CommittableBatch(engine.context(), true);
+        RowPrefetcher prefetcher = new RowPrefetcher(engine.context());
         for (int db = 0; db < engine.keyspace().state().databases(); db++) {
             if (engine.keyspace().state().keys(db) == 0) {
                 continue;
             }
             boolean isSelected = false;
-            for (Reply name : ((Reply.Array) answer(batch, db, ascii("KEYS"), pattern)).items()) {
-                byte[] key = bytes(name);
+            List<? extends Reply> names = ((Reply.Array) answer(batch, db, ascii("KEYS"), pattern)).items();
+            for (int i = 0; i < names.size(); i++) {
+                if (i % PREFETCHED_KEYS == 0 && prefetcher.hasDisk()) {
+                    prefetcher.loadForScan(dryRuns(db, names.subList(i, Math.min(names.size(), i + PREFETCHED_KEYS))));
+                }
+                byte[] key = bytes(names.get(i));
                 long due = ((Reply.Int) answer(batch, db, ascii("PEXPIRETIME"), key)).value();
                 if (due > 0 && due <= engine.clock().wallMillis()) {
                     expired++;
@@ -98,6 +114,26 @@ public final class RestoredData implements Closeable {
             }
         }
         return new Exported(keys, expired);
+    }
+
+    private static List<DryRun> dryRuns(int db, List<? extends Reply> names) {
+        return names.stream()
+                .map(name -> new DryRun(DryRun.ALL, dry -> read(dry, db, bytes(name))))
+                .toList();
+    }
+
+    private static void read(CommandBatch batch, int db, byte[] key) {
+        byte[] row = batch.peek(db, key);
+        try {
+            if (row != null
+                    && MetaRow.inRows(row)
+                    && DataTypes.count(row) < PREFETCHED_ELEMENTS
+                    && DataTypes.of(row).bytes(row) < PREFETCHED_VALUE_BYTES) {
+                DataTypes.drain(batch, db, key, row, new EntrySink.Discarding());
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Returns false if the key is skipped because all its fields have expired. */

@@ -2,8 +2,11 @@ package io.cairn.server.search.index;
 
 import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.batch.DryRun;
 import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.WouldBlockException;
@@ -45,12 +48,31 @@ final class DocumentReader {
         }
     };
 
+    private final RowPrefetcher prefetcher;
     private final CommittableBatch batch;
     private final Call call;
 
     DocumentReader(EngineContext context) {
         batch = new CommittableBatch(context, true);
-        call = new Call(batch, 0, new byte[][] {ByteText.bytes("indexer")}, CLIENT);
+        call = callIn(batch);
+        prefetcher = new RowPrefetcher(context);
+    }
+
+    private static Call callIn(CommandBatch batch) {
+        return new Call(batch, 0, new byte[][] {ByteText.bytes("indexer")}, CLIENT);
+    }
+
+    /** Loads the rows that {@link #read} will need. On a fast disk, the {@link Readers} are enough. */
+    void prefetch(Schema schema, List<String> keys) {
+        if (!prefetcher.isDiskSlow()) {
+            return;
+        }
+        prefetcher.loadForScan(keys.stream()
+                .map(key -> new DryRun(DryRun.ALL, dry -> {
+                    dry.mode().quiet(true);
+                    new StoredKey(callIn(dry), schema, key).loadFields();
+                }))
+                .toList());
     }
 
     private void begin() {

@@ -96,7 +96,10 @@ final class SourceDocuments implements Closeable {
     private void readAhead() {
         for (Chunk chunk : chunks) {
             if (chunk.read == null) {
-                chunk.read = readers.tryStart(reader -> analyzed(reader.read(schema, pending, chunk.keys)));
+                chunk.read = readers.tryStart(reader -> {
+                    reader.prefetch(schema, chunk.keys);
+                    return analyzed(reader.read(schema, pending, chunk.keys));
+                });
                 if (chunk.read == null) {
                     return;
                 }

@@ -120,6 +120,15 @@ public final class StoredKey {
         }
     }
 
+    /** Reads the rows of a hash that {@link #document} needs, and keeps nothing. This is for a dry run. */
+    public void loadFields() {
+        if (row != null && json == null && MetaRow.inRows(row) && scan(row) == null) {
+            for (Field field : schema.fields()) {
+                Hashes.get(call.batch(), row, ByteText.bytes(field.identifier()));
+            }
+        }
+    }
+
     private static void requireIndexable(long bytes) {
         if (bytes > MAX_INDEXED_BYTES) {
             throw new InvalidValueException("The indexed values exceed " + MAX_INDEXED_BYTES + " bytes");
