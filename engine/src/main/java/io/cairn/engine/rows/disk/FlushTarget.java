@@ -83,20 +83,23 @@ final class FlushTarget implements WriteBuffer.Target {
         // The task syncs the WAL, which takes about half as long as building the files.
         FutureTask<?> task = new FutureTask<>(beforeFlush, null);
         Thread thread = Threads.startDaemon("rows-flush-sync", task);
-        MemoryPool.Lease copies = pool.lease(NATIVE_COPIES * memtable.heapBytes());
         ingesting.lock();
         try {
             Runnable beforeDurable = () -> {
                 keys.sync();
                 awaitSuccess(thread, task);
             };
-            keys.flush(memtable.table(Family.META), id -> files.flush(memtable, id, progress, beforeDurable));
+            keys.flush(memtable.table(Family.META), id -> {
+                MemoryPool.Lease copies = pool.lease(NATIVE_COPIES * memtable.heapBytes());
+                try (copies) {
+                    files.flush(memtable, id, progress, beforeDurable);
+                }
+            });
             updateCopies();
         } catch (CorruptStoreException e) {
             throw backgroundErrors.recorded(e);
         } finally {
             ingesting.unlock();
-            copies.close();
             Threads.join(thread);
         }
         for (Family family : Family.values()) {

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -247,6 +248,11 @@ final class KeyFilter {
     /** The size of the saved filter's log. */
     synchronized long logBytes() {
         return files.isEmpty() ? 0 : files.get(0).logBytes();
+    }
+
+    /** Waits until no flush is in progress, and evaluates a condition. */
+    synchronized boolean betweenFlushes(BooleanSupplier condition) {
+        return condition.getAsBoolean();
     }
 
     /** Stops using the filter. Flushes keep its file valid, so that it can be loaded again. */

@@ -273,8 +273,9 @@ final class KeyFilterKeeper {
         return bytes <= pool.bytes() / NEGLIGIBLE_SHARE;
     }
 
+    /** The memory of a flush does not count, because it is returned before the filter could be released. */
     private boolean isCrowdedOut() {
-        return !isNegligible(filter.bytes()) && roomBytes() < 0;
+        return !isNegligible(filter.bytes()) && roomBytes() < 0 && filter.betweenFlushes(() -> roomBytes() < 0);
     }
 
     private boolean hasRoom(long moreBytes) {
