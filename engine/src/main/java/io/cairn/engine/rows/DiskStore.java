@@ -14,6 +14,9 @@ public interface DiskStore extends RowStore {
     /** The threads that prefetch rows. */
     ReadPool readPool();
 
+    /** Whether the key filter shows that a key does not exist. False means that this is unknown. */
+    boolean provesAbsent(int hash, int namespace, byte[] key);
+
     /** Loads what a write of this batch will touch into the CPU caches. This is only a hint, and takes no lock. */
     void prefetch(RowBatch batch);
 

@@ -12,7 +12,11 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.hint.HintBlock;
 import io.cairn.engine.keyspace.hint.HintLog;
+import io.cairn.engine.keyspace.hint.OldString;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
@@ -123,6 +127,37 @@ class ReplayHintsTest {
             replicate(replica, stream -> stream.replaceAll(pattern, replacement));
             assertEquals(0, hints(replica).used());
             assertTrue(hints(replica).isContradicted());
+        }
+        try (Engine restarted = open("replica", 0)) {
+            assertTrue(hints(restarted).isContradicted());
+        }
+    }
+
+    @Test
+    void believesNoHintForAKeyThatTheFilterProvesAbsent() throws IOException {
+        byte[] key = {'k'};
+        try (Engine engine = open("node", 16 << 20)) {
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
+            batch.begin(1);
+            boolean isRefused = batch.tryLock(0, key) && !batch.assume(0, key, new OldString(false, -1));
+            batch.abandon();
+            assertTrue(isRefused);
+        }
+    }
+
+    @Test
+    void indexesTheNewExpiryTimeEvenIfAWrongHintHasTheSame() throws IOException {
+        byte[] key = {'k'};
+        try (Engine engine = open("node", 0)) {
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
+            commands.run(batch, 1, 0, "SET", "k", "old", "PXAT", "77777778");
+            batch.commit();
+            batch.begin(1);
+            assertTrue(batch.tryLock(0, key) && batch.assume(0, key, new OldString(false, 77777777)));
+            commands.run(batch, 1, 0, "SET", "k", "new", "PXAT", "77777777");
+            batch.commit();
+            byte[] entry = SystemRows.expiry(77777777, engine.keyspace().state().namespace(0), key);
+            assertTrue(engine.keyspace().store().get(Family.EXPIRES, entry, ReadOptions.DISK) != null);
         }
     }
 

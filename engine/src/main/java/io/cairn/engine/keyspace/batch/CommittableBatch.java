@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.hint.OldString;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.WouldBlockException;
@@ -433,14 +434,16 @@ public final class CommittableBatch extends CommandBatch {
     /**
      * Loads a key for writing without reading it. The caller must then replace its value, or end the batch.
      *
-     * @return false, without any effect, if the stripe is not held, or the batch or the row cache has the real head
+     * @return false, without any effect, if the stripe is not held, or if the real head or its absence is
+     *     known without a read
      */
     public boolean assume(int db, byte[] key, OldString stored) {
         int namespace = namespace(db, key);
         int hash = KeyHash.of(namespace, key);
         if (!held.holds(hash)
                 || metas.find(hash, namespace, key) != null
-                || current().store().peekPrefix(hash, namespace, key, SplitRow.HEAD_MAX_BYTES) != null) {
+                || current().store().peekPrefix(hash, namespace, key, SplitRow.HEAD_MAX_BYTES) != null
+                || (current().store() instanceof DiskStore disk && disk.provesAbsent(hash, namespace, key))) {
             return false;
         }
         byte[] placeholder = stored.placeholder();

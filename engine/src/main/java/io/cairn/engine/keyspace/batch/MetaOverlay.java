@@ -136,13 +136,13 @@ final class MetaOverlay {
             }
             long dueBefore = expireAtMillis(original);
             long dueAfter = expireAtMillis(left);
-            if (dueBefore != dueAfter) {
-                if (dueBefore != MetaRow.NO_EXPIRY) {
-                    into.delete(Family.EXPIRES, SystemRows.expiry(dueBefore, namespace, key));
-                }
-                if (dueAfter != MetaRow.NO_EXPIRY) {
-                    into.putNew(Family.EXPIRES, SystemRows.expiry(dueAfter, namespace, key), SystemRows.EMPTY);
-                }
+            if (dueBefore != dueAfter && dueBefore != MetaRow.NO_EXPIRY) {
+                into.delete(Family.EXPIRES, SystemRows.expiry(dueBefore, namespace, key));
+            }
+            if (isAssumed && dueAfter != MetaRow.NO_EXPIRY) { // whether the key expires never depends on a hint either
+                into.put(Family.EXPIRES, SystemRows.expiry(dueAfter, namespace, key), SystemRows.EMPTY);
+            } else if (dueBefore != dueAfter && dueAfter != MetaRow.NO_EXPIRY) {
+                into.putNew(Family.EXPIRES, SystemRows.expiry(dueAfter, namespace, key), SystemRows.EMPTY);
             }
             writeFieldsDue(into, left);
         }

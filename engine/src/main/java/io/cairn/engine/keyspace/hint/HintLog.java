@@ -2,6 +2,7 @@ package io.cairn.engine.keyspace.hint;
 
 import io.cairn.wal.CommitLog;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -30,6 +31,7 @@ public final class HintLog {
     private static final Logger LOG = LoggerFactory.getLogger(HintLog.class);
 
     private final HintFiles files;
+    private final Path contradiction;
     private final CommitLog wal;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
     private final LongAdder used = new LongAdder();
@@ -40,6 +42,8 @@ public final class HintLog {
 
     private HintLog(Path directory, CommitLog wal) {
         this.files = new HintFiles(directory);
+        this.contradiction = directory.resolve("CONTRADICTED");
+        this.isContradicted = Files.exists(contradiction);
         this.wal = wal;
     }
 
@@ -163,10 +167,15 @@ public final class HintLog {
                             + " the nodes with cairn check-replicas id={} offset={}",
                     wal.identity().id(),
                     offset);
+            try {
+                Files.write(contradiction, new byte[0]);
+            } catch (IOException e) {
+                failed(e);
+            }
         }
     }
 
-    /** Returns whether {@link #contradicted} has been called. */
+    /** Returns whether {@link #contradicted} has been called for this generation. */
     public boolean isContradicted() {
         return isContradicted;
     }

@@ -199,6 +199,11 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
+    public boolean provesAbsent(int hash, int namespace, byte[] key) {
+        return reader.provesAbsent(hash, namespace, key);
+    }
+
+    @Override
     public ReadPool readPool() {
         return readPool;
     }

@@ -166,6 +166,10 @@ final class RowReader {
         return elements == null ? 0 : elements.touch(hashes, count);
     }
 
+    boolean provesAbsent(int hash, int namespace, byte[] key) {
+        return stored.provesAbsent(hash, namespace, key);
+    }
+
     byte @Nullable [] peekPrefix(int hash, int namespace, byte[] key, int limit) {
         return metas == null ? null : metas.peekPrefix(hash, namespace, key, limit);
     }
