@@ -9,7 +9,7 @@ import java.util.Locale;
  *
  * <p><i>Immutable.</i>
  */
-record Measurement(Load.Outcome outcome, Usage usage) implements Rotation.Rate {
+record Measurement(Load.Outcome outcome, Usage usage) implements Rate {
     @Override
     public double perSecond() {
         return outcome.perSecond();

@@ -39,7 +39,7 @@ record Resyncs(
      * @param done the keys or writes that were transferred
      */
     private record Result(String what, boolean isEstimate, double seconds, double done, Usage primary, Usage replica)
-            implements Rotation.Rate {
+            implements Rate {
         @Override
         public double perSecond() {
             return done / seconds;

@@ -19,16 +19,6 @@ final class Rotation implements AutoCloseable {
     private final Testbed testbed;
     private final List<Node> nodes = new ArrayList<>();
 
-    /** The result of a turn. Its text starts with the rate, which the costs follow. */
-    interface Rate {
-        double perSecond();
-
-        /** Returns whether the rate was derived from the progress of unfinished work. */
-        default boolean isEstimate() {
-            return false;
-        }
-    }
-
     /** What a node does while it is the only one that runs. */
     @FunctionalInterface
     interface Turn<T> {

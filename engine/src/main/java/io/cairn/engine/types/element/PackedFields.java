@@ -67,6 +67,20 @@ public final class PackedFields {
         return first;
     }
 
+    /** Returns the encoding of a hash after a field has got an expiry time. */
+    public static Encoding withExpiry(Encoding encoding) {
+        return switch (encoding) {
+            case LISTPACK -> Encoding.LISTPACKEX;
+            case PACKED_HASHTABLE -> Encoding.PACKED_HASHTABLE_EX;
+            default -> encoding;
+        };
+    }
+
+    /** Returns the encoding of a packed hash after it has got a field or value that is too long for a listpack. */
+    public static Encoding withLongElement(Encoding encoding) {
+        return is(encoding) ? Encoding.PACKED_HASHTABLE_EX : Encoding.PACKED_HASHTABLE;
+    }
+
     /** Returns the meta row of a packed hash, with or without this layout. */
     public static byte[] row(PackedEdit fields, Encoding encoding, long expireAtMillis) {
         byte[] row = fields.row(ValueType.HASH, encoding, expireAtMillis);

@@ -104,7 +104,7 @@ public final class HashEdit {
         modified = true;
         if (Math.max(field.length, value.length) > limits.hashMaxListpackValue()) {
             if (packed != null && (long) field.length + value.length < ElementRows.PACKED_BY_SIZE_BYTES_MAX) {
-                encoding = Hashes.withLongElement(encoding);
+                encoding = PackedFields.withLongElement(encoding);
             } else {
                 outgrow();
             }
@@ -237,7 +237,7 @@ public final class HashEdit {
             if (!isTimed()) {
                 small = PackedFields.from(small);
                 packed = small;
-                encoding = Hashes.withExpiry(encoding);
+                encoding = PackedFields.withExpiry(encoding);
             }
             updated |= before != NEVER;
             int at = small.find(field);

@@ -54,7 +54,7 @@ final class HashLoader implements CollectionLoader {
             outgrow();
         } else if (Math.max(field.length, value.length) > limits.hashMaxListpackValue()) {
             if (packed != null && (long) field.length + value.length < ElementRows.PACKED_BY_SIZE_BYTES_MAX) {
-                encoding = Hashes.withLongElement(encoding);
+                encoding = PackedFields.withLongElement(encoding);
             } else {
                 outgrow();
             }
@@ -86,7 +86,7 @@ final class HashLoader implements CollectionLoader {
         if (packed != null && !PackedFields.is(encoding)) {
             packed = PackedFields.from(packed);
         }
-        encoding = Hashes.withExpiry(encoding);
+        encoding = PackedFields.withExpiry(encoding);
     }
 
     private void putRow(byte[] field, byte[] value, long dueMillis) {

@@ -1,6 +1,5 @@
 package io.cairn.engine.types.hash;
 
-import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
@@ -210,20 +209,6 @@ public final class Hashes {
             }
         }
         return due;
-    }
-
-    /** Returns the encoding of a hash after a field has got an expiry time. */
-    static Encoding withExpiry(Encoding encoding) {
-        return switch (encoding) {
-            case LISTPACK -> Encoding.LISTPACKEX;
-            case PACKED_HASHTABLE -> Encoding.PACKED_HASHTABLE_EX;
-            default -> encoding;
-        };
-    }
-
-    /** Returns the encoding of a packed hash after it has got a field or value that is too long for a listpack. */
-    static Encoding withLongElement(Encoding encoding) {
-        return PackedFields.is(encoding) ? Encoding.PACKED_HASHTABLE_EX : Encoding.PACKED_HASHTABLE;
     }
 
     /** Starts modifying a hash, given the meta row from {@link CommandBatch#write} or null for a new hash. */

@@ -1,0 +1,11 @@
+package io.cairn.bench.scale;
+
+/** The result of a node's turn in a round. Its text starts with the rate, which the costs follow. */
+interface Rate {
+    double perSecond();
+
+    /** Returns whether the rate was derived from the progress of unfinished work. */
+    default boolean isEstimate() {
+        return false;
+    }
+}
