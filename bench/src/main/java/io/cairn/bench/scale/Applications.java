@@ -48,6 +48,7 @@ record Applications(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients
                 for (int i = 0; i < products.size(); i++) {
                     nodes.add(testbed.startOnCopy(tuned(products.get(i)), directories.get(i), megabytes, disk));
                 }
+                nodes.run(1, node -> String.valueOf(node.awaitKeyFilter()));
                 comparison.run(nodes);
             }
         });
@@ -97,7 +98,7 @@ record Applications(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients
                     measure(
                             nodes,
                             "HINCRBY in " + sizes.get(i) + " B",
-                            i > 0,
+                            false,
                             (sequence, random) -> DataKind.incrementField(keys.any(random)));
                 }
                 for (int i = 0; i < sizes.size(); i++) {
@@ -107,7 +108,7 @@ record Applications(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients
                     measure(
                             nodes,
                             "ZINCRBY in " + sizes.get(i) + " B",
-                            i > 0,
+                            false,
                             (sequence, random) -> DataKind.incrementScore(keys.any(random), members, random));
                 }
             }

@@ -42,7 +42,7 @@ record ColdCatchUp(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset
         testbed.runOnCairn(title, null, product -> {
             try (Node primary = testbed.startOnCopy(current, after, testbed.megabytes(), SlowDisk.LOCAL);
                     Node replica = testbed.startOnCopy(product, before, testbed.megabytes(), disk)) {
-                awaitKeyFilter(replica.server());
+                replica.awaitKeyFilter();
                 current.awaitCompactions(primary.server());
                 measure(primary.server(), replica);
             }
@@ -61,13 +61,6 @@ record ColdCatchUp(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset
             server.stop();
         }
         Files.move(directory, after, StandardCopyOption.ATOMIC_MOVE);
-    }
-
-    /** Only the first start on a dataset scans its keys, and a restart does not. */
-    private static void awaitKeyFilter(ServerProcess server) throws InterruptedException {
-        while ("building".equals(server.info("rows", "key_filter_state"))) {
-            Thread.sleep(POLL_MILLIS);
-        }
     }
 
     /** The time includes the restart. The measurement ends after {@code --write-seconds} at the latest. */

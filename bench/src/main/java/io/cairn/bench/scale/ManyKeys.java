@@ -9,7 +9,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Measures reads and writes among many small keys, of which few fit in memory.
@@ -80,10 +79,7 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
      */
     private Measurement warmUp(Node node) throws IOException, InterruptedException {
         long started = System.nanoTime();
-        while ("building".equals(filterState(node))) {
-            Thread.sleep(100);
-        }
-        String state = filterState(node);
+        String state = node.awaitKeyFilter();
         if (state != null) {
             testbed.print(node.product(), "key filter", "%s after %.1f s", state, (System.nanoTime() - started) / 1e9);
         }
@@ -93,10 +89,6 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
                     clients, keys.count(), (sequence, random) -> Traffic.command("GET", keys.scattered(sequence)));
         }
         return node.measure(clients, testbed.options().warmupSeconds, strings.gets());
-    }
-
-    private static @Nullable String filterState(Node node) {
-        return node.product().isCairn() ? node.server().info("rows", "key_filter_state") : null;
     }
 
     private void compare(Rotation nodes, Workload workload, int rounds) throws IOException, InterruptedException {

@@ -150,6 +150,18 @@ final class Node implements AutoCloseable {
     }
 
     /** Kills the server, and fails if the kernel had already done so. */
+    /** Waits for the scan that only the first start on a dataset needs, and returns the filter's state if it has one. */
+    @Nullable
+    String awaitKeyFilter() throws InterruptedException {
+        while (true) {
+            String state = product().isCairn() ? server().info("rows", "key_filter_state") : null;
+            if (!"building".equals(state)) {
+                return state;
+            }
+            Thread.sleep(100);
+        }
+    }
+
     @Override
     public void close() throws IOException {
         try (MemoryLimit group = limit) {
