@@ -75,8 +75,8 @@ final class HistoryIT {
         List<String> directives = new ArrayList<>(SlowReads.TINY_CACHES);
         directives.addAll(List.of("--engine", engine, "--io-threads", "" + loops));
         // No row cache, one that the store exceeds and that takes only heads of written values, or one in which it
-        // fits.
-        List<String> rowCaches = List.of("1", "1kb", "1kb", "1mb");
+        // fits, which is also large enough for the key filter.
+        List<String> rowCaches = List.of("1", "1kb", "1kb", "16mb");
         directives.addAll(List.of("--rocksdb-row-cache-bytes", rowCaches.get(random.nextInt(rowCaches.size()))));
         Faults faults = new Faults();
         try (SlowReads slow = new SlowReads(seed);
