@@ -201,11 +201,10 @@ final class RowReader {
     }
 
     RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
-        RangeCache known = mode == ReadOptions.PREFETCH ? null : ranges; // ranges are read under the key's lock
-        if (known != null && to != null && (family == Family.ROWS || family == Family.SCORES)) {
+        if (ranges != null && to != null && (family == Family.ROWS || family == Family.SCORES)) {
             requireOpen();
             RowCursor cursor =
-                    known.cursor(family, from, to, mode.fillsCaches(), new UncachedRange(family, from, to, mode));
+                    ranges.cursor(family, from, to, mode.fillsCaches(), new UncachedRange(family, from, to, mode));
             if (cursor != null) {
                 return cursor;
             }
