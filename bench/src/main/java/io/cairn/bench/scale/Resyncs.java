@@ -120,12 +120,16 @@ record Resyncs(
     }
 
     /** Returns the share of a full resync that is done. Kvrocks does not report it, but copies the files. */
-    private static double progress(Node primary, Node replica) throws IOException {
+    private double progress(Node primary, Node replica) throws IOException {
         if (!primary.product().isCairn()) {
             double copied = Scratch.bytes(replica.server().directory(), "");
             return Math.min(1, copied / Datasets.tableBytes(primary.server().directory()));
         }
         String percent = replica.server().info("replication", "master_sync_perc");
+        String received = replica.server().info("replication", "master_sync_read_bytes");
+        if (received != null && data.kind() != DataKind.JSON) { // release 1.2 overstates the percentage
+            return Math.min(1, Long.parseLong(received) / (1000.0 * data.kind().kilobytes() * data.keys().count()));
+        }
         if (percent != null) {
             return Double.parseDouble(percent) / 100;
         }

@@ -74,7 +74,8 @@ public final class KeyRange {
         @Override
         public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
             RowCursor cursor = view.cursor(family, from, to, mode);
-            return family == counted ? new CountedCursor(cursor, () -> rowsRead++) : cursor;
+            int[] moves = {0}; // a cursor makes one move more than it finds rows
+            return family == counted ? new CountedCursor(cursor, () -> rowsRead += moves[0]++ == 0 ? 0 : 1) : cursor;
         }
 
         @Override

@@ -184,6 +184,27 @@ class ChunkTest {
     }
 
     @Test
+    void progressCountsEachKeyAndEachRowOnce() throws IOException {
+        StreamId id = new StreamId(1, 0);
+        InitialData streams = sink -> {
+            for (int i = 0; i < 100; i++) {
+                sink.begin(0, Latin1.bytes("stream" + i), -1, ValueType.STREAM, 1);
+                sink.part(new StreamPart.Entry(id, new byte[][] {{'f'}, {'v'}}));
+                sink.part(new StreamPart.State(1, id, id, StreamId.ZERO, 1, 0));
+                sink.end();
+            }
+        };
+        try (Engine engine = engineWith(streams, false);
+                Checkpoint checkpoint = engine.checkpoint()) {
+            ChunkPosition position = ChunkPosition.START;
+            for (Chunk chunk : chunks(checkpoint, position, 1)) {
+                position = chunk.end(position);
+            }
+            assertEquals(200, position.rows());
+        }
+    }
+
+    @Test
     void rejectsAPositionThatIsNotInTheCheckpoint() throws IOException {
         try (Engine engine = engineWith(sink -> sink.string(0, Latin1.bytes("k"), -1, new byte[100]), true);
                 Checkpoint checkpoint = engine.checkpoint()) {
