@@ -128,7 +128,10 @@ record Resyncs(
         String percent = replica.server().info("replication", "master_sync_perc");
         String received = replica.server().info("replication", "master_sync_read_bytes");
         if (received != null && data.kind() != DataKind.JSON) { // release 1.2 overstates the percentage
-            return Math.min(1, Long.parseLong(received) / (1000.0 * data.kind().kilobytes() * data.keys().count()));
+            return Math.min(
+                    1,
+                    Long.parseLong(received)
+                            / (1000.0 * data.kind().kilobytes() * data.keys().count()));
         }
         if (percent != null) {
             return Double.parseDouble(percent) / 100;
