@@ -76,7 +76,7 @@ final class DroppedRows {
         byte[] from = SystemRows.versionStart(version);
         byte[] to = SystemRows.versionStart(version + 1);
         for (Family family : List.of(Family.ROWS, Family.SCORES)) {
-            try (RowCursor cursor = store.cursor(family, from, to, ReadOptions.PREFETCH)) {
+            try (RowCursor cursor = store.cursor(family, from, to, ReadOptions.PREFETCH_ONCE)) {
                 long bytes = 0;
                 for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                     bytes += cursor.key().length + cursor.valueBytes();

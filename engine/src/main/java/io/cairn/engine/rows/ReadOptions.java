@@ -17,7 +17,9 @@ public enum ReadOptions {
     /**
      * Like {@link #DISK}, for a dry run. The caller holds no key lock, and a command is about to read the rows again.
      */
-    PREFETCH;
+    PREFETCH,
+    /** Like {@link #PREFETCH}, for background work. It leaves the range cache to clients. */
+    PREFETCH_ONCE;
 
     /** Whether the read may block on disk I/O or take a long time. */
     public boolean mayWait() {
@@ -34,6 +36,6 @@ public enum ReadOptions {
      * because every command on the key reads it.
      */
     public ReadOptions once() {
-        return this == PREFETCH ? this : mayWait() ? DISK_ONCE : MEMORY_ONCE;
+        return this == PREFETCH || this == PREFETCH_ONCE ? PREFETCH_ONCE : mayWait() ? DISK_ONCE : MEMORY_ONCE;
     }
 }

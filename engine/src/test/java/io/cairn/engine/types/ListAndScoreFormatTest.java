@@ -71,7 +71,8 @@ class ListAndScoreFormatTest {
     /** All of a long member's row by score but its head. */
     @Test
     void longMemberIsAsDocumented() throws IOException {
-        try (Workbench bench = new Workbench(new MemoryRowStore(), Limits.DEFAULT)) {
+        Limits inRows = new Limits(512, 64, 512, 0, 64, -2);
+        try (Workbench bench = new Workbench(new MemoryRowStore(), inRows)) {
             SortedSetEdit edit = new SortedSetEdit(bench.batch, 0, KEY, bench.row(KEY));
             edit.add(bytes("x".repeat(1030)), 1);
             edit.finish();

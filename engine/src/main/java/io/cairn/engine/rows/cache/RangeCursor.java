@@ -19,6 +19,9 @@ public final class RangeCursor implements RowCursor {
     private static final int MAX_CACHED_SCAN_ROWS = 2 << 10;
     private static final int ROW_BYTES = 40;
 
+    /** Many threads can fill the cache at once, and none has reserved heap for that. */
+    private static final int MAX_READ_BYTES = 256 << 10;
+
     /** The same range in the underlying store. */
     public interface Source {
         /** Opens a cursor over the range. */
@@ -292,7 +295,7 @@ public final class RangeCursor implements RowCursor {
     }
 
     private static boolean addIfSmall(RowCursor cursor, byte[] key, RowBlock.Builder into) {
-        if (RangeCache.isLarge(key, cursor.valueBytes())) {
+        if (into.usedBytes() >= MAX_READ_BYTES || RangeCache.isLarge(key, cursor.valueBytes())) {
             return false;
         }
         into.add(key, cursor.value());

@@ -72,6 +72,10 @@ final class RowBlock {
             return size;
         }
 
+        int usedBytes() {
+            return used;
+        }
+
         void add(byte[] key, byte[] value) {
             int end = used + key.length + value.length;
             if (end > bytes.length) {

@@ -203,8 +203,8 @@ final class RowReader {
     RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         if (ranges != null && to != null && (family == Family.ROWS || family == Family.SCORES)) {
             requireOpen();
-            RowCursor cursor =
-                    ranges.cursor(family, from, to, mode.fillsCaches(), new UncachedRange(family, from, to, mode));
+            boolean fills = mode.fillsCaches() && mode != ReadOptions.PREFETCH_ONCE;
+            RowCursor cursor = ranges.cursor(family, from, to, fills, new UncachedRange(family, from, to, mode));
             if (cursor != null) {
                 return cursor;
             }
