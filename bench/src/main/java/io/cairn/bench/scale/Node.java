@@ -149,7 +149,6 @@ final class Node implements AutoCloseable {
         return status.get("health").getAsString() + (problems.isEmpty() ? "" : " " + problems);
     }
 
-    /** Kills the server, and fails if the kernel had already done so. */
     /** Waits for the scan that only the first start on a dataset needs, and returns the filter's state if it has one. */
     @Nullable
     String awaitKeyFilter() throws InterruptedException {
@@ -162,6 +161,7 @@ final class Node implements AutoCloseable {
         }
     }
 
+    /** Kills the server, and fails if the kernel had already done so. */
     @Override
     public void close() throws IOException {
         try (MemoryLimit group = limit) {
