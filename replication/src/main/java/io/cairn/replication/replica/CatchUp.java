@@ -2,6 +2,7 @@ package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -20,7 +21,8 @@ import org.slf4j.LoggerFactory;
  * <p>A replica becomes <i>far behind</i> when it learns that it lacks more than {@link #FAR_BYTES} while its data is older
  * than {@link #FAR_MILLIS}, or of unknown age. Time alone never has that effect, so a replica whose primary has failed
  * stays a successor. It remains far behind until its data is younger than {@link #NEAR_MILLIS} or it is promoted, also
- * without a link, with another primary, and after a restart, for which the empty file {@code BEHIND} exists meanwhile.
+ * without a link, with another primary, and after a restart, for which the file {@code BEHIND} exists meanwhile.
+ * It has the primary's offset, without which the replicas of a restarted node would consider themselves current.
  *
  * <p>Only the link thread changes the state.
  *
@@ -69,6 +71,13 @@ public final class CatchUp {
     /** Reads whether the node was far behind when it stopped. Call it before the first link starts. */
     public void open() {
         isFarBehind = Files.exists(file);
+        try {
+            if (isFarBehind && Files.size(file) == Long.BYTES) { // release 1.2 leaves it empty
+                primaryOffset = ByteBuffer.wrap(Files.readAllBytes(file)).getLong();
+            }
+        } catch (IOException e) {
+            LOG.warn("cannot read how far this replica is behind file={}", file, e);
+        }
     }
 
     /** Whether the replica has yet to receive so much that it must not be promoted automatically. */
@@ -236,7 +245,9 @@ public final class CatchUp {
         }
         try {
             if (on) {
-                Files.write(file, new byte[0]);
+                Files.write(
+                        file,
+                        ByteBuffer.allocate(Long.BYTES).putLong(primaryOffset).array());
             } else {
                 Files.deleteIfExists(file);
             }

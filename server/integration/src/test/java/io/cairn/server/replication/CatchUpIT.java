@@ -78,6 +78,7 @@ class CatchUpIT {
         replica.kill();
         proxy.cut();
         replica.start(replicaOf).awaitInfo("master_link_status:down", "link_catching_up:1", "slave_priority:0");
+        assertTrue(Long.parseLong(replica.field("link_catch_up_bytes")) > BACKLOG_BYTES / 2, replica.info());
 
         proxy.forwardAll();
         for (Node node : List.of(replica, chained)) {
