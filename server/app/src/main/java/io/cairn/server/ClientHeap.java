@@ -6,7 +6,7 @@ import io.cairn.engine.rows.KeyUsage;
 import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
-import io.cairn.server.heap.HeapBudget;
+import io.cairn.server.heap.ClientBudget;
 
 /**
  * Sizes the heap budget of clients ({@code maxmemory-clients}).
@@ -20,10 +20,10 @@ final class ClientHeap {
      * Creates the budget and shares it with the engine. By default, large requests, replies and uncommitted changes get
      * half of the heap that the server does not need for itself. The rest is for everything else, including garbage.
      */
-    static HeapBudget budget(Configuration configuration, Engine engine) {
+    static ClientBudget budget(Configuration configuration, Engine engine) {
         long heap = Runtime.getRuntime().maxMemory();
         long defaultBytes = MemoryBudget.spareHeapBytes() / 2;
-        HeapBudget all = new HeapBudget(defaultBytes, new HeapBudget.Rows() {
+        ClientBudget all = new ClientBudget(defaultBytes, new ClientBudget.Rows() {
             @Override
             public long unflushedLargeRowBytes() {
                 return engine.keyspace().store() instanceof DiskStore disk ? disk.unflushedLargeRowBytes() : 0;

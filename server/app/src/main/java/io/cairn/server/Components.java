@@ -10,7 +10,7 @@ import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.connection.AccessLog;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.execution.Pause;
-import io.cairn.server.heap.HeapBudget;
+import io.cairn.server.heap.ClientBudget;
 import io.cairn.server.migration.MigrateCommand;
 import io.cairn.server.persistence.Loading;
 import io.cairn.server.persistence.SaveCommands;
@@ -45,7 +45,7 @@ record Components(
         Loading loading,
         Waiters waiters,
         Scripts scripts,
-        HeapBudget heapBudget,
+        ClientBudget heapBudget,
         @Nullable ClusterService cluster,
         @Nullable GroupService group,
         ReplicationService replication,

@@ -43,7 +43,7 @@ import io.cairn.server.execution.ReplayExecutor;
 import io.cairn.server.execution.Scheduler;
 import io.cairn.server.execution.ScriptCalls;
 import io.cairn.server.execution.Transactions;
-import io.cairn.server.heap.HeapBudget;
+import io.cairn.server.heap.ClientBudget;
 import io.cairn.server.info.Info;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.MemoryBudgetInfo;
@@ -141,7 +141,7 @@ public final class Server implements AutoCloseable {
         AccessLog accessLog = new AccessLog(counters, () -> configuration.count(Directives.ACLLOG_LEN));
         Tls tls = Tls.follow(configuration);
         Descriptors descriptors = Descriptors.share(configuration);
-        HeapBudget heapBudget = ClientHeap.budget(configuration, engine);
+        ClientBudget heapBudget = ClientHeap.budget(configuration, engine);
         cluster = configuration.hasBus() && otherCluster == null
                 ? new ClusterService(
                         configuration,

@@ -404,7 +404,7 @@ class ArchitectureTest {
             new PermittedCycle(
                     "per-client reservations update the budget that grants them",
                     "server.heap",
-                    "HeapBudget",
+                    "ClientBudget",
                     "HeapShare",
                     "UnreservedUsage"),
             new PermittedCycle(

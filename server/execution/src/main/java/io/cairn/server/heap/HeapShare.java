@@ -3,7 +3,7 @@ package io.cairn.server.heap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One client's part of the {@link HeapBudget}: its reservation for large requests and replies, and the memory that it
+ * One client's part of the {@link ClientBudget}: its reservation for large requests and replies, and the memory that it
  * holds without one.
  *
  * <p>Other threads may call {@link #awaits}, and the budget guards the fields marked below.
@@ -40,7 +40,7 @@ public final class HeapShare {
     private static final long STEP_BYTES = 64 << 10;
     private static final long SMALL_STEP_BYTES = 1 << 10;
 
-    private final HeapBudget heapBudget;
+    private final ClientBudget heapBudget;
 
     // Guarded by the budget.
     long bytes;
@@ -59,7 +59,7 @@ public final class HeapShare {
     private long askedMillis = -1; // -1 before the first check
 
     /** Creates an empty share. */
-    public HeapShare(HeapBudget heapBudget, Owner owner) {
+    public HeapShare(ClientBudget heapBudget, Owner owner) {
         this.heapBudget = heapBudget;
         this.owner = owner;
     }
@@ -105,7 +105,7 @@ public final class HeapShare {
         return isEmpty ? 0 : heapBudget.takenBytes(this);
     }
 
-    /** See {@link HeapBudget#take}. */
+    /** See {@link ClientBudget#take}. */
     public boolean take(long more, Runnable later) {
         isEmpty = false;
         return heapBudget.take(this, more, later);

@@ -1,5 +1,5 @@
 /**
- * Limits the heap that clients use. {@link io.cairn.server.heap.HeapBudget} is the total, and each client has a
+ * Limits the heap that clients use. {@link io.cairn.server.heap.ClientBudget} is the total, and each client has a
  * {@link io.cairn.server.heap.HeapShare} of it.
  */
 @NullMarked

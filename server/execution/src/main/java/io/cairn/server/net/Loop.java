@@ -9,7 +9,7 @@ import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
 import io.cairn.server.execution.Worker;
-import io.cairn.server.heap.HeapBudget;
+import io.cairn.server.heap.ClientBudget;
 import io.cairn.server.session.Session;
 import io.cairn.server.stats.Counters;
 import io.netty.channel.Channel;
@@ -218,7 +218,7 @@ final class Loop {
         return ++closings <= MAX_LOGGED_CLOSINGS;
     }
 
-    HeapBudget heapBudget() {
+    ClientBudget heapBudget() {
         return services.heapBudget();
     }
 

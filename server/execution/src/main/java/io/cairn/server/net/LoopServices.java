@@ -9,7 +9,7 @@ import io.cairn.server.execution.Pause;
 import io.cairn.server.execution.Scheduler;
 import io.cairn.server.execution.Transactions;
 import io.cairn.server.execution.Worker;
-import io.cairn.server.heap.HeapBudget;
+import io.cairn.server.heap.ClientBudget;
 import io.cairn.server.session.Sessions;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.Rates;
@@ -33,7 +33,7 @@ public record LoopServices(
         ReplicationOrder replicationOrder,
         Sessions sessions,
         Clients clients,
-        HeapBudget heapBudget) {
+        ClientBudget heapBudget) {
     Worker worker(CommittableBatch batch) {
         return new Worker(batch, counters, counters.newThread(table.all().size()), transactions, waiters, pause);
     }

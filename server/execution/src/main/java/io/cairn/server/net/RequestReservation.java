@@ -3,7 +3,7 @@ package io.cairn.server.net;
 import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.Need;
-import io.cairn.server.heap.HeapBudget;
+import io.cairn.server.heap.ClientBudget;
 import io.cairn.server.heap.HeapShare;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -36,7 +36,7 @@ final class RequestReservation {
     }
 
     /** Size of the largest request that the budget can ever admit. */
-    static long largestRequest(HeapBudget heapBudget) {
+    static long largestRequest(ClientBudget heapBudget) {
         return heapBudget.maxBytes() / REQUEST_COPIES;
     }
 

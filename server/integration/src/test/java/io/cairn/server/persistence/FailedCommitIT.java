@@ -32,7 +32,7 @@ import io.cairn.server.execution.Pause;
 import io.cairn.server.execution.Policy;
 import io.cairn.server.execution.Scheduler;
 import io.cairn.server.execution.Transactions;
-import io.cairn.server.heap.HeapBudget;
+import io.cairn.server.heap.ClientBudget;
 import io.cairn.server.net.Clients;
 import io.cairn.server.net.Durability;
 import io.cairn.server.net.LoopServices;
@@ -470,7 +470,7 @@ final class FailedCommitIT {
                     ReplicationOrder.NONE,
                     new Sessions(),
                     open,
-                    new HeapBudget(1 << 20, new HeapBudget.Rows() {}));
+                    new ClientBudget(1 << 20, new ClientBudget.Rows() {}));
             Tls tls = Tls.follow(new Configuration());
             try (Network network =
                     new Network(services, Transport.of("auto"), 1, new NetworkOptions(16, () -> 0), tls)) {

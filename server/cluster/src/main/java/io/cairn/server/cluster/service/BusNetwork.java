@@ -11,7 +11,7 @@ import io.cairn.server.cluster.bus.MessageWriter;
 import io.cairn.server.cluster.node.ClusterMachine;
 import io.cairn.server.cluster.node.Link;
 import io.cairn.server.cluster.node.Wire;
-import io.cairn.server.heap.HeapBudget;
+import io.cairn.server.heap.ClientBudget;
 import io.cairn.server.heap.HeapShare;
 import io.cairn.server.net.FailedAccepts;
 import io.cairn.server.peers.SourceAddress;
@@ -86,7 +86,7 @@ final class BusNetwork implements Executor, AutoCloseable {
     private final LongSupplier maxQueuedBytes;
     private final Clock clock;
     private final SourceAddress source;
-    private final HeapBudget heapBudget;
+    private final ClientBudget heapBudget;
     private final int maxUnidentified;
     private final Tls tls;
     private final Handshakes handshakes; // Confined to the bus thread.
@@ -110,7 +110,7 @@ final class BusNetwork implements Executor, AutoCloseable {
     BusNetwork(
             LongSupplier maxQueuedBytes,
             SourceAddress source,
-            HeapBudget heapBudget,
+            ClientBudget heapBudget,
             int maxUnidentified,
             Tls tls,
             Clock clock) {

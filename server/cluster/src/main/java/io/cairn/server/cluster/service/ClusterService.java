@@ -31,7 +31,7 @@ import io.cairn.server.config.Directives;
 import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.execution.Pause;
-import io.cairn.server.heap.HeapBudget;
+import io.cairn.server.heap.ClientBudget;
 import io.cairn.server.net.LoopWatch;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.pubsub.Broker;
@@ -130,7 +130,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             Broker broker,
             Pause pause,
             LoopWatch loops,
-            HeapBudget heapBudget,
+            ClientBudget heapBudget,
             int maxUnidentified,
             Tls tls)
             throws IOException {

@@ -31,7 +31,7 @@ import java.util.List;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class HeapBudget implements SharedHeap {
+public final class ClientBudget implements SharedHeap {
     /** The heap usage of rows. */
     public interface Rows {
         /** Bytes of large values waiting to be flushed to disk. */
@@ -61,7 +61,7 @@ public final class HeapBudget implements SharedHeap {
     private volatile boolean tight;
 
     /** Creates an unused budget of the given size. */
-    public HeapBudget(long maxBytes, Rows rows) {
+    public ClientBudget(long maxBytes, Rows rows) {
         this.rows = rows;
         resize(maxBytes);
     }

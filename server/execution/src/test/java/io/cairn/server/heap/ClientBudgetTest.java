@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-class HeapBudgetTest {
+class ClientBudgetTest {
     private static final long MAX_COUNT = 100;
 
     private long unflushed;
     private long staying;
     private long nowMillis = 50_000;
-    private final HeapBudget heapBudget = new HeapBudget(MAX_COUNT, new HeapBudget.Rows() {
+    private final ClientBudget heapBudget = new ClientBudget(MAX_COUNT, new ClientBudget.Rows() {
         @Override
         public long unflushedLargeRowBytes() {
             return unflushed;
