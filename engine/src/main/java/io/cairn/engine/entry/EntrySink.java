@@ -1,5 +1,6 @@
 package io.cairn.engine.entry;
 
+import io.cairn.platform.heap.HeapLimit;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,7 +29,7 @@ public interface EntrySink {
     long UNKNOWN_COUNT = -1;
 
     /** Longer strings may be sent with {@link #longString}. A whole one is copied several times on the heap. */
-    int LONG_STRING_BYTES = (int) Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 16);
+    int LONG_STRING_BYTES = (int) HeapLimit.LONG_STRING.bytes();
 
     /** Receives a string key. */
     void string(int db, byte[] key, long expireAtMillis, byte[] value) throws IOException;

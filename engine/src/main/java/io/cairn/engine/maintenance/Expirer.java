@@ -18,6 +18,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.SkippingCursor;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.hash.Hashes;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -55,9 +56,8 @@ import org.jspecify.annotations.Nullable;
 final class Expirer {
     private static final int LOOKUPS_PER_ITERATION = 1 << 14;
 
-    /** Limits the queued entries to about a thirtieth of the heap. */
-    private static final int MAX_LOOKUPS =
-            (int) Math.min(1 << 18, Runtime.getRuntime().maxMemory() >> 12);
+    /** Limits the queued entries, each of which takes about 128 bytes. */
+    private static final int MAX_LOOKUPS = (int) (HeapLimit.EXPIRY_QUEUE.bytes() / 128);
 
     /** Limits the names of the queued entries, each of which can be as long as thousands of ordinary ones. */
     private static final long MAX_NAME_BYTES = 64L * MAX_LOOKUPS;

@@ -1,5 +1,6 @@
 package io.cairn.engine.resp;
 
+import io.cairn.platform.heap.HeapLimit;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -38,8 +39,7 @@ public final class RequestDecoder {
     private static final int MAX_STREAM_LINE_BYTES = 32;
 
     /** The heap bytes that a request may use without a grant. */
-    public static final int FREE_BYTES =
-            (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 256);
+    public static final int FREE_BYTES = (int) HeapLimit.LARGE_VALUE.bytes();
 
     private static final int UNAUTHENTICATED_ARGS = 10;
     private static final int UNAUTHENTICATED_BULK_BYTES = 16 << 10;

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows;
 
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.time.CallLatency;
 import io.cairn.platform.time.Stopwatch;
 import java.util.Map;
@@ -21,7 +22,7 @@ public final class DiskReads {
 
     /** Each thread may hold a few rows without a heap reservation, so a small heap allows fewer threads. */
     public static final int MAX_CONCURRENCY =
-            (int) Math.min(128, Runtime.getRuntime().maxMemory() / LargeRows.THRESHOLD_BYTES / 4);
+            (int) Math.min(128, HeapLimit.UNRESERVED_READS.bytes() / LargeRows.THRESHOLD_BYTES);
 
     private static final long MIN_DISK_NANOS = 50_000;
     private static final long SLOW_NANOS = 500_000;

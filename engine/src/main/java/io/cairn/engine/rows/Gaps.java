@@ -1,5 +1,6 @@
 package io.cairn.engine.rows;
 
+import io.cairn.platform.heap.HeapLimit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -25,7 +26,7 @@ public final class Gaps {
     /** The position after all keys. Compared by identity. */
     static final byte[] END = new byte[0];
 
-    private static final long BYTES_MAX = Math.min(4 << 20, Runtime.getRuntime().maxMemory() / 256);
+    private static final long BYTES_MAX = HeapLimit.GAPS.bytes() / Family.values().length;
     private static final int OVERHEAD_BYTES = 80;
 
     /** The keys from {@code from} (inclusive) to {@code to} (exclusive). */

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows;
 
+import io.cairn.platform.heap.HeapLimit;
 import java.util.function.LongConsumer;
 
 /**
@@ -11,8 +12,7 @@ import java.util.function.LongConsumer;
  */
 public final class LargeRows {
     /** Values above this size count as large, because a small heap cannot hold many of them at once. */
-    public static final int THRESHOLD_BYTES =
-            (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 256);
+    public static final int THRESHOLD_BYTES = (int) HeapLimit.LARGE_VALUE.bytes();
 
     private static final ThreadLocal<LongConsumer> HOOK = ThreadLocal.withInitial(() -> bytes -> {});
 

@@ -16,6 +16,7 @@ import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.engine.types.Libraries;
 import io.cairn.engine.types.ValueReadAhead;
+import io.cairn.platform.heap.HeapLimit;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Arrays;
@@ -41,7 +42,7 @@ public final class ReadableKeys {
     /** The heap that a lost key takes besides its name. The report copies it a few times. */
     private static final int KEY_BYTES = 60;
 
-    private static final long LOST_BYTES_MAX = Runtime.getRuntime().maxMemory() / 16;
+    private static final long LOST_BYTES_MAX = HeapLimit.REPAIR_LOST_KEYS.bytes();
 
     private final RowView rows;
     private final AppliedState state;

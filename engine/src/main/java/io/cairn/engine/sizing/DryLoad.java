@@ -15,6 +15,7 @@ import io.cairn.engine.rows.RowLimits;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.types.DataTypes;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.wal.WalIdentity;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,7 +83,7 @@ public final class DryLoad {
     /** @param slots whether the keys are stored by hash slot, as in cluster mode */
     public DryLoad(Limits limits, boolean slots, Listener listener) {
         this.listener = listener;
-        long heapBytes = Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 16);
+        long heapBytes = HeapLimit.SIZE_SAMPLE.bytes();
         for (Family family : Family.values()) {
             samples.add(new BlockSample(family, heapBytes));
         }

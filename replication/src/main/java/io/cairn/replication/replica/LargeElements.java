@@ -1,5 +1,6 @@
 package io.cairn.replication.replica;
 
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import java.io.IOException;
 import java.util.concurrent.locks.ReentrantLock;
@@ -11,8 +12,6 @@ import java.util.concurrent.locks.ReentrantLock;
  * <p><i>Thread-safe.</i>
  */
 final class LargeElements implements RdbReadOptions.Heap {
-    /** An element may always take this fraction of the heap. Loading it makes several copies. */
-    private static final int HEAP_SHARE = 4;
 
     /** The elements of all other decoders together are limited to this fraction of the largest permitted one. */
     private static final int OTHERS_SHARE = 4;
@@ -23,7 +22,7 @@ final class LargeElements implements RdbReadOptions.Heap {
 
     /** @param clientBytes the heap budget of all clients, half of which one argument of a request may take */
     LargeElements(long heapBytes, long clientBytes, int decoders) {
-        this.maxBytes = Math.max(heapBytes / HEAP_SHARE, Math.min(heapBytes, clientBytes) / 2);
+        this.maxBytes = Math.max(HeapLimit.SNAPSHOT_ELEMENT.bytes(heapBytes), Math.min(heapBytes, clientBytes) / 2);
         this.smallBytes = maxBytes / OTHERS_SHARE / decoders;
     }
 

@@ -2,6 +2,7 @@ package io.cairn.replication.replica;
 
 import io.cairn.engine.directory.Staging;
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.threads.Threads;
 import io.cairn.snapshot.chunk.ChunkDecoder;
 import io.cairn.snapshot.chunk.ChunkParser;
@@ -67,9 +68,7 @@ final class SegmentLoader {
         this.outcome = outcome;
         this.threadsMax = staging.parallelism();
         this.largeElements = new LargeElements(
-                Runtime.getRuntime().maxMemory(),
-                context.engine().context().settings().maxHeapBytes(),
-                threadsMax);
+                HeapLimit.heapBytes(), context.engine().context().settings().maxHeapBytes(), threadsMax);
     }
 
     /** Queues the next segment. */

@@ -1,5 +1,6 @@
 package io.cairn.snapshot.digest;
 
+import io.cairn.platform.heap.HeapLimit;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -59,7 +60,7 @@ public final class ExternalSort implements Closeable {
 
     /** Creates a sort that uses a sixteenth of the heap, and a file in {@code directory} if that is not enough. */
     public ExternalSort(Path directory) {
-        this(directory, Math.min(128 << 20, Runtime.getRuntime().maxMemory() / 16));
+        this(directory, HeapLimit.EXTERNAL_SORT.bytes());
     }
 
     ExternalSort(Path directory, long heapBytes) {

@@ -1,5 +1,6 @@
 package io.cairn.snapshot.rdb;
 
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.snapshot.digest.Fingerprint;
 import java.util.Arrays;
 
@@ -10,7 +11,7 @@ import java.util.Arrays;
  * of the heap for a collection of any size.
  */
 final class Duplicates {
-    static final int MAX_CHECKED = (int) Math.min(1 << 18, Runtime.getRuntime().maxMemory() / 2048);
+    static final int MAX_CHECKED = (int) (HeapLimit.DUPLICATE_CHECK.bytes() / 32);
 
     private static final int FIRST_SLOTS = 64;
 

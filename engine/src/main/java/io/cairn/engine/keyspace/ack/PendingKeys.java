@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.ack;
 
+import io.cairn.platform.heap.HeapLimit;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
@@ -14,7 +15,6 @@ import java.util.concurrent.atomic.AtomicLongArray;
 final class PendingKeys {
     private static final int MIN_SLOTS = 4096;
     private static final int SLOT_BYTES = 2 * Long.BYTES;
-    private static final int HEAP_FRACTION = 32;
 
     private final int minSlots;
     private final int maxSlots;
@@ -24,7 +24,7 @@ final class PendingKeys {
     private long fullUntil; // the table is at its limit, and nothing can be dropped before this ticket is committed
 
     PendingKeys() {
-        this(MIN_SLOTS, (int) Math.min(1 << 22, Runtime.getRuntime().maxMemory() / HEAP_FRACTION / SLOT_BYTES));
+        this(MIN_SLOTS, (int) Math.min(1 << 22, HeapLimit.PENDING_KEYS.bytes() / SLOT_BYTES));
     }
 
     /** Creates a table with these limits of its size. {@code minSlots} must be a power of two, and at least 2. */

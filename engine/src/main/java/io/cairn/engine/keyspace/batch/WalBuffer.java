@@ -2,6 +2,7 @@ package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.rows.LargeRows;
+import io.cairn.platform.heap.HeapLimit;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -17,8 +18,7 @@ import java.util.List;
  */
 final class WalBuffer {
     private static final int INITIAL = 16 << 10;
-    private static final int KEPT_BY_WORKERS =
-            (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 1024); // there are dozens of them
+    private static final int KEPT_BY_WORKERS = (int) HeapLimit.THREAD_BUFFER.bytes(); // there are dozens of them
     private static final int KEPT_BY_LOOPS = 2 * LargeRows.THRESHOLD_BYTES;
     private static final int REFERRED_BYTES = 16 << 10;
     private static final int FRAME_BYTES = 16; // per argument: its length prefix and line terminators

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.buffer;
 
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.util.Deque;
@@ -22,8 +23,8 @@ final class Chunks {
     private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** Holds at most what two memtables need. Additional chunks from a bulk load are left to the garbage collector. */
-    private static final Deque<ByteBuffer> FREE = new LinkedBlockingDeque<>((int)
-            Math.max(8, Math.min(168, Runtime.getRuntime().maxMemory() / 6 / BYTES)));
+    private static final Deque<ByteBuffer> FREE =
+            new LinkedBlockingDeque<>((int) Math.max(8, Math.min(168, HeapLimit.FREE_CHUNKS.bytes() / BYTES)));
 
     /** Delays retries after a failure, because the JVM runs a GC and waits half a second before an allocation fails. */
     private static volatile long notBeforeNanos = Stopwatch.nanos();

@@ -3,6 +3,7 @@ package io.cairn.engine.rows.buffer;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowChanges;
+import io.cairn.platform.heap.HeapLimit;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -35,8 +36,7 @@ public final class Records {
     /**
      * The heap usage that triggers a flush. Held rows survive garbage collections, and copying them pauses all threads.
      */
-    public static final long HEAP_BYTES_MAX =
-            Math.max(1 << 20, Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 64));
+    public static final long HEAP_BYTES_MAX = Math.max(1 << 20, HeapLimit.UNFLUSHED_ROWS.bytes());
 
     /** Kind flag: no older layer has a row for this key. */
     static final int NEW = 8;

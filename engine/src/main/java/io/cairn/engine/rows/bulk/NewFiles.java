@@ -5,6 +5,7 @@ import io.cairn.engine.rows.RowFiles;
 import io.cairn.engine.rows.RowLimits;
 import io.cairn.engine.rows.buffer.Records;
 import io.cairn.engine.rows.buffer.Table;
+import io.cairn.platform.heap.HeapLimit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +35,7 @@ public final class NewFiles implements RowFiles {
      * share.
      */
     public static NewFiles inHeap(Consumer<Table> files) {
-        long bytes = Math.max(1 << 20, Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 32));
+        long bytes = Math.max(1 << 20, HeapLimit.COMMAND_SORT.bytes());
         return new NewFiles(bytes, bytes, 0, files);
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.cache;
 
+import io.cairn.platform.heap.HeapLimit;
 import java.util.Arrays;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -21,9 +22,8 @@ final class CompleteCollections {
     private static final int VERSION_BYTES = 8;
     private static final int[] NONE = {};
 
-    /** Limits the tracked versions, at 64 bytes each, to 1/32 of the heap. */
-    private static final long VERSIONS_MAX =
-            Math.min(1 << 16, Runtime.getRuntime().maxMemory() / 32 / 64);
+    /** Limits the tracked versions, which take 64 bytes each. */
+    private static final long VERSIONS_MAX = HeapLimit.COMPLETE_COLLECTIONS.bytes() / 64;
 
     /** The maximum number of exceptions per version. */
     static final int MAX_UNCACHED_PER_VERSION = 1 << 10;

@@ -4,6 +4,7 @@ import io.cairn.engine.rows.IndexedCursor;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
+import io.cairn.platform.heap.HeapLimit;
 import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -30,7 +31,7 @@ public final class HeldRows implements AutoCloseable {
     private static final long DISTANCE_MASK = (1L << DISTANCE_BITS) - 1;
 
     /** Sorting takes about 32 bytes per row, and may use an eighth of the heap. */
-    private static final long SORTED_ROWS_MAX = Runtime.getRuntime().maxMemory() / 8 / 32;
+    private static final long SORTED_ROWS_MAX = HeapLimit.REPAIR_SORT.bytes() / 32;
 
     private final RowRing ring;
     private final RowLog log;

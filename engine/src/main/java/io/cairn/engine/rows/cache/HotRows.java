@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.cache;
 
+import io.cairn.platform.heap.HeapLimit;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -35,7 +36,7 @@ public final class HotRows {
     }
 
     private static long maxWords() {
-        return Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 16 / Long.BYTES);
+        return Math.min(1 << 30, HeapLimit.HOT_ROWS.bytes() / Long.BYTES);
     }
 
     /** Adds a row, unless it is an index node. */

@@ -6,6 +6,7 @@ import io.cairn.engine.rows.cache.HotRows;
 import io.cairn.engine.rows.cache.RowCache;
 import io.cairn.engine.rows.rocks.KeyRanges;
 import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Stopwatch;
 import java.io.IOException;
@@ -57,8 +58,7 @@ final class CacheRefill {
     private final RocksDatabase database;
     private final CachedRows cache;
     private final Function<Predicate<Family>, CacheWarmer> warmers;
-    private final CollectionQueue collections =
-            new CollectionQueue(Runtime.getRuntime().maxMemory());
+    private final CollectionQueue collections = new CollectionQueue(HeapLimit.heapBytes());
     private final Path hint;
     private volatile @Nullable Thread thread;
     private volatile int scanThreads = WarmupPace.THREADS;

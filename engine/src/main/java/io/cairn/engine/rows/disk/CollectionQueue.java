@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.disk;
 
+import io.cairn.platform.heap.HeapLimit;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -18,9 +19,6 @@ final class CollectionQueue {
     /** The result of {@link #take} when no collection is left. */
     static final long END = -1;
 
-    private static final int COLLECTIONS_MAX = 1 << 16;
-    private static final int HEAP_SHARE = 32;
-
     /** The heap usage per queued collection: its entries in {@link #known} and in one of the other two sets. */
     private static final int COLLECTION_BYTES = 128;
 
@@ -38,7 +36,7 @@ final class CollectionQueue {
 
     /** Creates a queue that fits into a small part of the heap. Further collections are left to be read on demand. */
     CollectionQueue(long heapBytes) {
-        maxCollections = Math.min(COLLECTIONS_MAX, heapBytes / HEAP_SHARE / COLLECTION_BYTES);
+        maxCollections = HeapLimit.REFILL_QUEUE.bytes(heapBytes) / COLLECTION_BYTES;
     }
 
     /** Lets {@link #request} take effect from now on. */

@@ -14,9 +14,9 @@ import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.HeldRows;
 import io.cairn.engine.rows.cache.RangeCache;
-import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.ScanThreads;
+import io.cairn.platform.heap.HeapLimit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -46,7 +46,7 @@ final class RepairView implements RowView {
         this.database = database;
         this.scanPool = ScanThreads.poolOf(database);
         this.buffer = buffer;
-        this.held = cached == null ? null : cached.hold(MemoryBudget.spareHeapBytes() / 4);
+        this.held = cached == null ? null : cached.hold(HeapLimit.REPAIR_INDEX.bytes());
         this.ranges = ranges;
         holdOthers(true);
     }

@@ -10,9 +10,9 @@ import io.cairn.engine.rows.cache.CommitListener;
 import io.cairn.engine.rows.cache.RandomKeys;
 import io.cairn.engine.rows.cache.RangeCache;
 import io.cairn.engine.rows.cache.RowCache;
-import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.platform.heap.HeapLimit;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 final class StoreCaches {
-    /** The divisor of the row cache size, or of a smaller heap, that gives the size of the range cache on the heap. */
+    /** The divisor of the row cache size that gives the size of the range cache on the heap. */
     private static final int RANGES_SHARE = 8;
 
     /** A smaller size disables the row cache. */
@@ -65,7 +65,7 @@ final class StoreCaches {
         this.metas = rows == null ? null : rows.of(RowCache.Kind.METAS);
         this.elements = rows == null ? null : rows.of(RowCache.Kind.ELEMENTS);
         this.nodes = rows == null ? null : rows.of(RowCache.Kind.NODES);
-        long rangeBytes = Math.min(cacheBytes, MemoryBudget.spareHeapBytes()) / RANGES_SHARE;
+        long rangeBytes = Math.min(cacheBytes / RANGES_SHARE, HeapLimit.RANGE_CACHE.bytes());
         this.ranges = cacheBytes > 0 ? new RangeCache(rangeBytes) : null;
         Function<Predicate<Family>, CacheWarmer> warmers = isDispensable -> new CacheWarmer(
                 (family, from, to) -> stored.cursor(family, from, to, ReadOptions.DISK_ONCE),

@@ -2,6 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import io.cairn.engine.rows.MemoryPool;
+import io.cairn.platform.heap.HeapLimit;
 import java.lang.management.ManagementFactory;
 
 /**
@@ -50,7 +51,7 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
      * @throws IllegalArgumentException if the budget exceeds the available memory or leaves too little beside the heap
      */
     public static MemoryBudget of(long configured) {
-        return of(configured, MachineMemory.read(), Runtime.getRuntime().maxMemory());
+        return of(configured, MachineMemory.read(), HeapLimit.heapBytes());
     }
 
     /**
@@ -67,7 +68,7 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
             throw new IllegalArgumentException("memory-budget is " + (bytes >> 20)
                     + " MB, but an embedded server needs at least " + (MIN_BESIDE_HEAP_BYTES >> 20) + " MB");
         }
-        return divide(bytes, Runtime.getRuntime().maxMemory(), bytes);
+        return divide(bytes, HeapLimit.heapBytes(), bytes);
     }
 
     /** The default budget for an amount of available memory. In a container, the pool gets part of the rest too. */
@@ -143,12 +144,12 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
 
     /** The maximum heap less the server's fixed overhead. Clients, search and the range cache get fractions of it. */
     public static long spareHeapBytes() {
-        return Math.max(SERVER_HEAP_BYTES, Runtime.getRuntime().maxMemory() - SERVER_HEAP_BYTES);
+        return Math.max(SERVER_HEAP_BYTES, HeapLimit.heapBytes() - SERVER_HEAP_BYTES);
     }
 
     /** The largest in-memory dataset that leaves this JVM enough heap for requests, replies and garbage. */
     public static long maxDatasetBytes() {
-        return Math.max(MIB, Runtime.getRuntime().maxMemory() / 4 * 3 - 8 * MIB);
+        return Math.max(MIB, HeapLimit.DATASET.bytes() - 8 * MIB);
     }
 
     /** The size of one memtable. There are two, and each may exceed this size by a quarter. */
@@ -158,8 +159,7 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
 
     /** The largest memtable size that leaves enough heap and direct memory for other uses. */
     static long maxMemtableBytes() {
-        return Math.min(
-                1024 * MIB, Math.min(maxDirectBytes() / 16, Runtime.getRuntime().maxMemory() / 8));
+        return Math.min(maxDirectBytes() / 16, HeapLimit.MEMTABLE.bytes());
     }
 
     /**
@@ -176,6 +176,6 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
         long bytes = flags == null
                 ? 0
                 : Long.parseLong(flags.getVMOption("MaxDirectMemorySize").getValue());
-        return bytes == 0 ? Runtime.getRuntime().maxMemory() : bytes;
+        return bytes == 0 ? HeapLimit.heapBytes() : bytes;
     }
 }

@@ -2,6 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.ScanPool;
+import io.cairn.platform.heap.HeapLimit;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ public final class ScanThreads {
     public static ScanPool poolOf(RocksDatabase database) {
         return new ScanPool(database.reads(), () -> {
             int byFiles = database.tuning().options().openFilesLimit() / FILES_PER_CURSOR;
-            return Math.max(1, Math.min(byFiles, fitting(blobs(database), MemoryBudget.spareHeapBytes() / 4)));
+            return Math.max(1, Math.min(byFiles, fitting(blobs(database), HeapLimit.SCANNED_BLOBS.bytes())));
         });
     }
 

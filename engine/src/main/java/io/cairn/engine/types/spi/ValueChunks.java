@@ -2,6 +2,7 @@ package io.cairn.engine.types.spi;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.platform.heap.HeapLimit;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -30,8 +31,7 @@ public abstract class ValueChunks {
     public static final long MIN_UNFINISHED_MILLIS = 60_000;
 
     /** The memory limit for the keys of modified rows, and for the data resent for them. */
-    public static final long MAX_RESENT_BYTES =
-            Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 64);
+    public static final long MAX_RESENT_BYTES = HeapLimit.RESENT_CHANGES.bytes();
 
     /** Returns the DUMP payload of a value. The RDB codec is not part of the engine. */
     public interface Serializer {

@@ -9,7 +9,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class CollectionQueueTest {
-    private final CollectionQueue queue = new CollectionQueue(32 << 20);
+    private final CollectionQueue queue = new CollectionQueue(48 << 20);
 
     private List<Long> rest() {
         queue.keysEnded();

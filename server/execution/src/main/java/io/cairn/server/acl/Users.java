@@ -1,5 +1,6 @@
 package io.cairn.server.acl;
 
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigText;
@@ -51,7 +52,7 @@ public final class Users {
                     + " file path is invalid: define users either in the aclfile or with user directives";
 
     /** The heap up to which ACL SETUSER lets users grow. Users from files are loaded in any case. */
-    private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 8;
+    private static final long MAX_BYTES = HeapLimit.USERS.bytes();
 
     private static final int USER_BYTES = 600;
     private static final int RULE_BYTES = 100;

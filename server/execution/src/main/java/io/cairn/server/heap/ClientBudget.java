@@ -1,6 +1,7 @@
 package io.cairn.server.heap;
 
 import io.cairn.engine.keyspace.batch.SharedHeap;
+import io.cairn.platform.heap.HeapLimit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -45,8 +46,7 @@ public final class ClientBudget implements SharedHeap {
         }
     }
 
-    private static final long MIN_HELD_BYTES =
-            Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 8);
+    private static final long MIN_HELD_BYTES = HeapLimit.CLIENT_BUFFERS.bytes();
 
     private static final int UNAUTHENTICATED_DIVISOR = 8;
 

@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
@@ -55,8 +56,7 @@ final class Loop {
     private static final Logger LOG = LoggerFactory.getLogger(Loop.class);
 
     /** Replies and messages above this size are sent before the iteration ends. */
-    static final int MAX_REPLY_BYTES =
-            (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 1024);
+    static final int MAX_REPLY_BYTES = (int) HeapLimit.THREAD_BUFFER.bytes();
 
     /** Limit over all connections for requests waiting to run, and for replies waiting for the end of the iteration. */
     private static final int MAX_ITERATION_BYTES = 4 * MAX_REPLY_BYTES;

@@ -10,6 +10,7 @@ import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.TruncatedInputException;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.rdb.RdbEvents;
@@ -46,9 +47,6 @@ public final class FileLoad implements InitialData {
     private static final int SET_ARGUMENTS = 3;
     private static final byte[] SCRIPT = "SCRIPT".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] LOAD = "LOAD".getBytes(StandardCharsets.US_ASCII);
-
-    /** The divisor of the heap size that limits the memory for detecting repeated keys. */
-    private static final int KNOWN_SHARE = 6;
 
     private static final Pattern DATABASE = Pattern.compile("[0-9]{1,4}");
 
@@ -157,7 +155,7 @@ public final class FileLoad implements InitialData {
      */
     private void newStrings(EntrySink sink) throws IOException {
         long done = commandsFrom; // Loaded by an earlier attempt; those commands are read only for their key names.
-        DistinctKeys known = new DistinctKeys(Runtime.getRuntime().maxMemory() / KNOWN_SHARE);
+        DistinctKeys known = new DistinctKeys(HeapLimit.IMPORTED_KEYS.bytes());
         for (int i = 0; i < files.size(); i++) {
             long bytes = Files.size(files.get(i));
             try (CommandReader reader = kinds.get(i).open(files.get(i), 0)) {
