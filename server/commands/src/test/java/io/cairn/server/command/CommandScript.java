@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,12 +34,16 @@ public abstract class CommandScript {
     /** The node. */
     protected Node node;
 
-    private long nowMillis = START;
+    private final AtomicLong nowMillis = new AtomicLong(START);
 
     @BeforeEach
     void open() throws IOException {
-        node = new Node(
-                new MemoryRowStore(), Files.createDirectory(directory.resolve("node")), () -> nowMillis, new Random(1));
+        node = openNode(Files.createDirectory(directory.resolve("node")), nowMillis::get);
+    }
+
+    /** Opens the node of a test. Another module overrides it to add its commands, or to use a complete engine. */
+    protected Node openNode(Path data, LongSupplier wallMillis) throws IOException {
+        return new Node(new MemoryRowStore(), data, wallMillis, new Random(1));
     }
 
     @AfterEach
@@ -48,7 +54,7 @@ public abstract class CommandScript {
     /** Lets time pass. */
     protected void sleep(long millis) {
         node.commit();
-        nowMillis += millis;
+        nowMillis.addAndGet(millis);
     }
 
     /** Runs a line; words are separated by one blank, {@code ""} is the empty word. */

@@ -34,6 +34,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.function.LongSupplier;
 import java.util.function.ObjIntConsumer;
@@ -58,6 +59,8 @@ public final class Node implements Subject {
     private final Cursors cursors = new Cursors();
     private final EngineContext context;
     private final Wal wal;
+    private final boolean ownsKeyspace;
+    private final Map<String, Command> addedCommands = new HashMap<>();
     private int db;
     private int commandsLeft;
 
@@ -93,6 +96,24 @@ public final class Node implements Subject {
         context.keyspace(keyspace);
         context.configure(old -> old.withLimits(Limits.DEFAULT.withStreamNodeMaxEntries(1)));
         batch = new CommittableBatch(context, true);
+        ownsKeyspace = true;
+    }
+
+    /** A node over the keyspace of an open engine with a WAL, which the caller closes after the node. */
+    public Node(EngineContext context, Random random) {
+        this.clock = context.clock()::wallMillis;
+        this.random = random;
+        this.context = context;
+        keyspace = context.keyspace();
+        wal = Wal.require(keyspace.wal());
+        batch = new CommittableBatch(context, true);
+        ownsKeyspace = false;
+    }
+
+    /** Adds commands to those of {@link Families}. */
+    public Node with(List<Command> commands) {
+        commands.forEach(command -> addedCommands.put(command.name().toLowerCase(Locale.ROOT), command));
+        return this;
     }
 
     @Override
@@ -206,10 +227,11 @@ public final class Node implements Subject {
         return new String(word, StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
     }
 
-    private static Command resolve(byte[][] args) {
+    private Command resolve(byte[][] args) {
         String name = name(args[0]);
-        Command command =
-                Families.command(name).orElseThrow(() -> new CommandException("ERR unknown command '" + name + "'"));
+        Command command = Optional.ofNullable(addedCommands.get(name))
+                .or(() -> Families.command(name))
+                .orElseThrow(() -> new CommandException("ERR unknown command '" + name + "'"));
         if (!command.subcommands().isEmpty() && args.length > 1) {
             String full = name + "|" + name(args[1]);
             command = command.subcommands().stream()
@@ -265,11 +287,13 @@ public final class Node implements Subject {
     @Override
     public void close() {
         batch.abandon();
-        keyspace.close();
+        if (ownsKeyspace) {
+            keyspace.close();
+        }
     }
 
     /** Runs what is in a stream; a command that fails there is a fault of ours. */
-    private static final class Executor implements CommandExecutor {
+    private final class Executor implements CommandExecutor {
         @Override
         public void execute(CommandBatch batch, int db, byte[][] args) {
             try {
