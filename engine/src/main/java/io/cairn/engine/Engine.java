@@ -95,7 +95,7 @@ public final class Engine implements Closeable {
         this.eviction = new Eviction(context);
         this.evictor = new Evictor(context, eviction);
         this.janitor = new Janitor(data, active, eviction, evictor, context, options);
-        this.reopener = new StorageReopener(active, replacer, options.clock());
+        this.reopener = new StorageReopener(active, replacer, context);
         this.repair = new Repair(data, active, replacer, context, janitor.diskEvictor());
         this.storageWatch = new StorageWatch(
                 context, DiskCalls.watch(options.directory()), janitor::hasSpaceAsPrimary, CommitLog::isSyncing);

@@ -1,6 +1,7 @@
 package io.cairn.engine;
 
 import io.cairn.engine.directory.ActiveGeneration;
+import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.platform.time.Clock;
@@ -25,16 +26,16 @@ final class StorageReopener {
     private final ActiveGeneration active;
     private final KeyspaceReplacer replacer;
     private final Clock clock;
-    private final PeriodicTask task =
-            new PeriodicTask("storage-reopen", TimeUnit.NANOSECONDS.toMillis(CHECK_NANOS), this::check);
+    private final PeriodicTask task;
     private long backoffNanos = CHECK_NANOS; // this and the following fields are confined to the thread
     private long triedNanos;
     private @Nullable String lastReason;
 
-    StorageReopener(ActiveGeneration active, KeyspaceReplacer replacer, Clock clock) {
+    StorageReopener(ActiveGeneration active, KeyspaceReplacer replacer, EngineContext context) {
         this.active = active;
         this.replacer = replacer;
-        this.clock = clock;
+        this.clock = context.clock();
+        this.task = context.scheduler().task("storage-reopen", TimeUnit.NANOSECONDS.toMillis(CHECK_NANOS), this::check);
         this.triedNanos = clock.monotonicNanos();
     }
 

@@ -91,14 +91,15 @@ public final class Janitor {
         diskEvictor = new DiskEvictor(context, eviction, dropped, data, options.memoryPool());
         WalRetentionTask retention = new WalRetentionTask(active, context, options, space);
         deletions = new Task("janitor", () -> IDLE_MILLIS, context, this::deleteKeys);
-        others = List.of(
-                new Task("wal-retention", () -> IDLE_MILLIS, context, () -> retain(retention)),
-                deletions,
-                new Task("garbage", () -> IDLE_MILLIS, context, this::collect));
+        deletions.thread.pendingWhile(() -> expires && clock.wallMillis() >= expirer.nextMillis());
+        Task retaining = new Task("wal-retention", () -> IDLE_MILLIS, context, () -> retain(retention));
+        retaining.thread.pendingWhile(retention::isFlushing);
+        others = List.of(retaining, deletions, new Task("garbage", () -> IDLE_MILLIS, context, this::collect));
         watch = new Task("free-space", this::delayMillis, context, this::checkAndWake);
         Task compactions = new Task("idle-compaction", () -> IDLE_MILLIS, context, this::reclaimDeleted);
         scrubber = new Scrubber(data, active, options.clock());
         Task scrubs = new Task("scrub", scrubber::delayMillis, context, scrubber::runOnce);
+        scrubs.thread.pendingWhile(() -> scrubber.status().isInProgress());
         all = Stream.concat(Stream.concat(Stream.of(watch), others.stream()), Stream.of(compactions, scrubs))
                 .toList();
     }

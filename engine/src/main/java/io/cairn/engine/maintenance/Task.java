@@ -36,7 +36,7 @@ final class Task {
         this.name = name;
         this.context = context;
         this.round = round;
-        thread = new PeriodicTask(name, delayMillis, this::run);
+        thread = context.scheduler().task(name, delayMillis, this::run);
     }
 
     private boolean run() {

@@ -75,6 +75,11 @@ final class WalRetentionTask {
         }
     }
 
+    /** Returns whether a flush or an image is being written. May be called from any thread. */
+    boolean isFlushing() {
+        return keeping.get() || (context.keyspace().store() instanceof DiskStore disk && disk.isFlushing());
+    }
+
     /** Counts only applied WAL bytes. A flush would not persist the unapplied ones, and retention keeps them anyway. */
     private boolean isFlushDue(Keyspace keyspace) {
         long max = space.missingBytes() > 0

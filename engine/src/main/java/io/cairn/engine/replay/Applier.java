@@ -106,7 +106,7 @@ public final class Applier {
     private volatile Listener listener = Listener.NONE;
     private volatile Consumer<String> checkListener = id -> {};
     private volatile @Nullable Stop stop;
-    private final PeriodicTask task = new PeriodicTask("applier", this::delayMillis, () -> runOnce(CHUNK_BYTES));
+    private final PeriodicTask task;
     private volatile boolean closed;
     private @Nullable Replay replay;
     private @Nullable String lastReason; // last disk error logged; confined to the applier thread
@@ -117,6 +117,7 @@ public final class Applier {
         this.batch = batch;
         this.immediateBatch = new CommittableBatch(context, false);
         this.executor = executor;
+        this.task = context.scheduler().task("applier", this::delayMillis, () -> runOnce(CHUNK_BYTES));
     }
 
     /** Replaces the listener. */

@@ -1,6 +1,8 @@
 package io.cairn.engine.maintenance;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
@@ -12,6 +14,7 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.platform.threads.TaskScheduler;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,7 +26,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,13 +94,6 @@ class JanitorTest {
         batch.commit();
     }
 
-    private static void await(String what, BooleanSupplier condition) throws InterruptedException {
-        for (int i = 0; !condition.getAsBoolean(); i++) {
-            assertTrue(i < 18_000, what);
-            TimeUnit.MILLISECONDS.sleep(10);
-        }
-    }
-
     private static void await(Gate gate) throws InterruptedException {
         assertTrue(gate.reached.await(180, TimeUnit.SECONDS));
     }
@@ -124,15 +119,19 @@ class JanitorTest {
         }
     }
 
-    private void assertKeysExpireAndFreeSpaceIsWatched(Engine engine) throws InterruptedException {
+    private void assertKeysExpireAndFreeSpaceIsWatched(Engine engine) {
+        TaskScheduler scheduler = engine.context().scheduler();
         long before = engine.janitor().expiredKeys();
         run(engine, "SET", "due", "v", "PXAT", Long.toString(clock.get() + 100));
         clock.addAndGet(200);
-        await("the key goes", () -> engine.janitor().expiredKeys() == before + 1);
+        scheduler.awaitIdle("janitor");
+        assertEquals(before + 1, engine.janitor().expiredKeys());
         engine.janitor().minFreeBytes(MORE_THAN_ANY_DISK_HAS);
-        await("writes are refused", () -> engine.context().writeError() != null);
+        scheduler.runRound("free-space");
+        assertNotNull(engine.context().writeError());
         engine.janitor().minFreeBytes(0);
-        await("writes are accepted", () -> engine.context().writeError() == null);
+        scheduler.runRound("free-space");
+        assertNull(engine.context().writeError());
     }
 
     @Test
@@ -150,11 +149,13 @@ class JanitorTest {
                 run(engine, "SET", "key" + i, "v".repeat(1000));
             }
             wal.sync();
-            await("old log is deleted", () -> wal.start() > start);
+            engine.context().scheduler().awaitIdle("wal-retention");
+            assertTrue(wal.start() > start);
             assertKeysExpireAndFreeSpaceIsWatched(engine);
             assertEquals(0, engine.janitor().collected());
             openGates();
-            await("the rows go", () -> engine.janitor().collected() == 1);
+            engine.context().scheduler().awaitIdle();
+            assertEquals(1, engine.janitor().collected());
         } finally {
             openGates();
         }
@@ -178,7 +179,7 @@ class JanitorTest {
     void roundsContinueAfterAnError() throws Exception {
         try (Engine engine = open(1)) {
             CountDownLatch begun = new CountDownLatch(3);
-            Task rounds = new Task("test-rounds", () -> 1, engine.context(), () -> {
+            Task rounds = new Task("test-rounds", () -> 0, engine.context(), () -> {
                 begun.countDown();
                 throw new StackOverflowError("of a test");
             });

@@ -652,7 +652,8 @@ class ArchitectureTest {
                 .haveNameNotMatching(
                         ".*\\.(Server|Instance.*|BackupTool|RdbCommand|LogCommand.*|EngineOptions|EngineSettings)")
                 .and()
-                .haveNameNotMatching(".*\\.(RestoredData|FileCommands)") // for tools that run without a server
+                .haveNameNotMatching(
+                        ".*\\.(RestoredData|FileCommands|ProgressLine)") // for tools that run without a server
                 .and()
                 .haveNameNotMatching(".*\\.Certificates") // must agree with the TLS providers
                 .should()

@@ -15,6 +15,7 @@ import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.keyspace.state.WriteAdmission;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.ReadPool;
+import io.cairn.platform.threads.TaskScheduler;
 import io.cairn.platform.time.Clock;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -47,6 +48,7 @@ public final class EngineContext {
 
     private final StepObserver steps;
     private final Clock clock;
+    private final TaskScheduler scheduler;
     private final Watches watches = new Watches();
     private final CommittedOffset committed = new CommittedOffset();
     private final IndexHooks indexes = new IndexHooks();
@@ -81,12 +83,18 @@ public final class EngineContext {
     /** Creates a context with an observer of the steps of commits and data directory changes. */
     public EngineContext(Clock clock, StepObserver steps) {
         this.clock = clock;
+        this.scheduler = new TaskScheduler(clock);
         this.steps = steps;
     }
 
     /** Returns the clock of the node. */
     public Clock clock() {
         return clock;
+    }
+
+    /** Returns the scheduler of the node's periodic tasks. */
+    public TaskScheduler scheduler() {
+        return scheduler;
     }
 
     /** Returns the step observer. */

@@ -1,6 +1,8 @@
 package io.cairn.server.tool;
 
 import io.cairn.platform.threads.PeriodicTask;
+import io.cairn.platform.threads.TaskScheduler;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.Printable;
 import java.io.PrintStream;
 import java.util.Locale;
@@ -20,7 +22,7 @@ public final class ProgressLine implements AutoCloseable {
     private final PrintStream out;
     private final boolean terminal = isTerminal();
     private final PeriodicTask task =
-            new PeriodicTask("progress", terminal ? TERMINAL_MILLIS : LINES_MILLIS, this::show);
+            new TaskScheduler(Clock.SYSTEM).task("progress", terminal ? TERMINAL_MILLIS : LINES_MILLIS, this::show);
     private final Supplier<String> text;
     private int shown; // guarded by this
 

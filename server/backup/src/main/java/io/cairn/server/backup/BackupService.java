@@ -82,7 +82,7 @@ public final class BackupService implements AutoCloseable {
     private final @Nullable Destination destination;
     private final @Nullable Archiver archiver;
     private final Semaphore idle = new Semaphore(1); // held while a base backup is in progress
-    private final PeriodicTask watch = new PeriodicTask("backup-watch", POLL_MILLIS, this::watch);
+    private final PeriodicTask watch;
     private boolean wasStalled; // confined to the watch thread
     private volatile boolean closed;
     private volatile @Nullable Thread taking; // the thread of the latest base backup
@@ -103,6 +103,7 @@ public final class BackupService implements AutoCloseable {
         this.configuration = configuration;
         this.engine = engine;
         this.clock = engine.clock();
+        this.watch = engine.context().scheduler().task("backup-watch", POLL_MILLIS, this::watch);
         this.timeout = TransferTimeout.of(clock, () -> configuration.number(BackupDirectives.ARCHIVE_COMMAND_TIMEOUT));
         this.version = version;
         this.workDir = engine.options().directory().resolve(WORK_DIR);

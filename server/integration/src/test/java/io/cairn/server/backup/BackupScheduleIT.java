@@ -11,18 +11,15 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** When the server starts a base backup by itself. */
 final class BackupScheduleIT {
-    private static final int MAX_CLOCK_READS_PER_CHECK = 2;
 
     private final Set<Thread> backups = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<Void> paused = new CompletableFuture<>();
     private final CompletableFuture<Void> resumed = new CompletableFuture<>();
-    private final AtomicInteger laterClockReads = new AtomicInteger();
 
     /** Holds the first base backup until the next check of the schedule has begun, and then pauses that check. */
     private final class PausingClock implements Clock {
@@ -42,13 +39,17 @@ final class BackupScheduleIT {
             if (thread.getName().equals("base-backup")) {
                 backups.add(thread);
                 paused.join();
-            } else if (thread.getName().equals("backup-watch") && !backups.isEmpty()) {
+            } else if (thread.getName().equals("backup-watch") && !backups.isEmpty() && isInCheck()) {
                 paused.complete(null);
                 resumed.join();
-                laterClockReads.incrementAndGet();
             }
             return SYSTEM.monotonicNanos();
         }
+    }
+
+    private static boolean isInCheck() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(BackupService.class.getName())));
     }
 
     @Test
@@ -62,7 +63,7 @@ final class BackupScheduleIT {
                 paused.complete(null);
                 resumed.complete(null);
             }
-            Await.await("the check has ended", () -> laterClockReads.get() > MAX_CLOCK_READS_PER_CHECK);
+            server.scheduler().runRound("backup-watch");
             Await.awaitInfo(client, "backup_in_progress:0");
             assertEquals(1, backups.size());
         }

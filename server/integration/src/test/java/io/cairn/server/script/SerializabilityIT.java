@@ -91,8 +91,8 @@ final class SerializabilityIT {
         try (SlowReads slow = new SlowReads(seed);
                 RunningServer server = slow.start("--io-threads", "4")) {
             // The few keys of this test would otherwise stay in the memtable.
-            PeriodicTask flushes =
-                    new PeriodicTask("flushes", 10, server.context().keyspace().store()::flush);
+            PeriodicTask flushes = server.scheduler()
+                    .task("flushes", 10, server.context().keyspace().store()::flush);
             flushes.start();
             try {
                 check(play(server, seed, false));

@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.platform.SystemError;
+import io.cairn.platform.threads.TaskScheduler;
 import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.command.Call;
@@ -400,5 +401,9 @@ public final class SaveCommands implements AutoCloseable {
         fields.add("rdb_saves_consecutive_failures", consecutiveFailures.get());
         fields.add("rdb_last_bgsave_time_sec", lastDurationSeconds);
         fields.add("rdb_current_bgsave_time_sec", busy ? (clock.monotonicMillis() - startedMillis) / 1000 : -1);
+    }
+
+    TaskScheduler scheduler() {
+        return engine.context().scheduler();
     }
 }

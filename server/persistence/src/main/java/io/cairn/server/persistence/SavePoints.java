@@ -27,7 +27,7 @@ public final class SavePoints implements AutoCloseable {
 
     private final Configuration configuration;
     private final SaveCommands saves;
-    private final PeriodicTask task = new PeriodicTask("save-points", POLL_MILLIS, this::check);
+    private final PeriodicTask task;
     // The free bytes above min-free-disk-bytes when the last save started; confined to the thread.
     private long spaceBefore;
 
@@ -35,6 +35,7 @@ public final class SavePoints implements AutoCloseable {
     public SavePoints(Configuration configuration, SaveCommands saves) {
         this.configuration = configuration;
         this.saves = saves;
+        this.task = saves.scheduler().task("save-points", POLL_MILLIS, this::check);
     }
 
     /** Starts the periodic check. */

@@ -2,6 +2,7 @@ package io.cairn.testing.server;
 
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.StepObserver;
+import io.cairn.platform.threads.TaskScheduler;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.Server;
 import io.cairn.server.cluster.ClusterControl;
@@ -134,6 +135,16 @@ public final class RunningServer implements AutoCloseable {
 
     public EngineContext context() {
         return server.engine().context();
+    }
+
+    /** Controls the server's periodic tasks. */
+    public TaskScheduler scheduler() {
+        return context().scheduler();
+    }
+
+    /** Waits until the periodic tasks that are not held have done the work that is due. */
+    public void awaitIdle() {
+        scheduler().awaitIdle();
     }
 
     /** Where its data is. */

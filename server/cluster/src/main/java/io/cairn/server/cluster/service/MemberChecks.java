@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.service;
 
+import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.platform.time.Clock;
@@ -45,7 +46,7 @@ final class MemberChecks implements AutoCloseable {
     private final SourceAddress source;
     private final Tls tls;
     private final Clock clock;
-    private final PeriodicTask task = new PeriodicTask("member-check", POLL_MILLIS, this::checkAll);
+    private final PeriodicTask task;
     private Map<String, Check> checks = Map.of();
     private volatile Map<String, String> failures = Map.of();
     private volatile @Nullable PeerConnection connection;
@@ -58,13 +59,14 @@ final class MemberChecks implements AutoCloseable {
             Supplier<NodeSettings> settings,
             SourceAddress source,
             Tls tls,
-            Clock clock) {
+            EngineContext context) {
         this.configuration = configuration;
         this.topology = topology;
         this.settings = settings;
         this.source = source;
         this.tls = tls;
-        this.clock = clock;
+        this.clock = context.clock();
+        this.task = context.scheduler().task("member-check", POLL_MILLIS, this::checkAll);
     }
 
     void start() {

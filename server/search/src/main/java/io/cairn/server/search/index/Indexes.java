@@ -71,8 +71,9 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
         readers = new Readers(context);
         indexer = new Indexer(engine, executor, directory, resources, backlog, readers);
         Upkeep work = new Upkeep();
-        indexing = new PeriodicTask("search-indexer", () -> isBehind() ? BLOCKED_MILLIS : IDLE_MILLIS, this::index);
-        upkeep = new PeriodicTask("search-upkeep", () -> IDLE_MILLIS, () -> {
+        indexing = context.scheduler()
+                .task("search-indexer", () -> isBehind() ? BLOCKED_MILLIS : IDLE_MILLIS, this::index);
+        upkeep = context.scheduler().task("search-upkeep", () -> IDLE_MILLIS, () -> {
             everyRound.run();
             return work.run(all);
         });
