@@ -402,6 +402,11 @@ class ArchitectureTest {
             new PermittedCycle(
                     "points and geohash cells convert to each other", "server.command.geo", "GeoCell", "Point"),
             new PermittedCycle(
+                    "an account is a handle on the budget that grants it",
+                    "platform.heap",
+                    "HeapAccount",
+                    "HeapBudget"),
+            new PermittedCycle(
                     "per-client reservations update the budget that grants them",
                     "server.heap",
                     "ClientBudget",

@@ -1,6 +1,8 @@
 package io.cairn.engine.keyspace.state;
 
 import io.cairn.engine.entry.ValueType;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -59,6 +61,8 @@ public final class WriteAdmission {
     private volatile BooleanSupplier throttleCheck = () -> false;
     private volatile Function<ValueType, @Nullable String> typeCheck = type -> null;
     private volatile LongSupplier capacity = () -> Long.MAX_VALUE;
+    private final List<Object> defaultChecks = List.of(pauseCheck, throttleCheck, typeCheck);
+    private volatile boolean isBeingWired;
 
     /** Creates the admission for whichever keyspace is the current one. */
     public WriteAdmission(Supplier<Keyspace> current) {
@@ -71,8 +75,29 @@ public final class WriteAdmission {
         this.current = current;
     }
 
+    /** Admits no writer until {@link #endWiring}. An engine without a server has no checks, and needs neither call. */
+    public void beginWiring() {
+        isBeingWired = true;
+    }
+
+    /**
+     * Begins to admit writers.
+     *
+     * @throws IllegalStateException if a check has not been set
+     */
+    public void endWiring() {
+        if (!Collections.disjoint(defaultChecks, List.of(pauseCheck, throttleCheck, typeCheck))) {
+            throw new IllegalStateException(
+                    "writes cannot be admitted before the pause, throttle and type checks are set");
+        }
+        isBeingWired = false;
+    }
+
     /** Returns whether the writer may write now. It does not block. */
     public boolean mayWrite(Writer writer) {
+        if (isBeingWired) {
+            return false;
+        }
         if (writer != Writer.PUBLISHER && writer != Writer.OVERDUE_MAINTENANCE && areIndexesBehind.getAsBoolean()) {
             return false;
         }
@@ -101,7 +126,7 @@ public final class WriteAdmission {
 
     /** Returns whether writes are paused. A pause that was in effect when a batch began lasts until it ends. */
     public boolean isPaused() {
-        return pauseCheck.getAsBoolean();
+        return isBeingWired || pauseCheck.getAsBoolean();
     }
 
     /** Sets the check for a write pause, during which clients are paused so that a replica can catch up. */

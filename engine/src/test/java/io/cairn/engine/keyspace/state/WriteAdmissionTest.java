@@ -8,6 +8,7 @@ import static io.cairn.engine.keyspace.state.WriteAdmission.Writer.POOLED_CLIENT
 import static io.cairn.engine.keyspace.state.WriteAdmission.Writer.PUBLISHER;
 import static io.cairn.engine.keyspace.state.WriteAdmission.Writer.SLOT_IMPORT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.rows.RowStore;
@@ -113,6 +114,18 @@ final class WriteAdmissionTest {
     void slowEvictionStallsOnlyClients() {
         size.pace(Long.MAX_VALUE, -1);
         assertWaiting(CLIENT);
+    }
+
+    @Test
+    void admitsNoWriterUntilAllChecksAreWired() {
+        admission.beginWiring();
+        admission.pauseCheck(() -> false);
+        admission.throttleCheck(() -> false);
+        assertThrows(IllegalStateException.class, admission::endWiring);
+        assertWaiting(Writer.values());
+        admission.typeCheck(type -> null);
+        admission.endWiring();
+        assertWaiting();
     }
 
     @Test

@@ -224,7 +224,7 @@ public final class GroupService implements PrimaryRoute {
         // INFO is not atomic, so this must also hold just before the node notices a failover, and just after it.
         fields.add("group_recently_settled", hasMajority && nowMillis() - settledMillis < holdMillis() ? 1 : 0);
         fields.add("group_relayed_clients", relays.count());
-        fields.add("group_draining", cluster.isDraining() ? 1 : 0);
+        fields.add("group_draining", cluster.handover().isDraining() ? 1 : 0);
         long own = cluster.groupBus().own().usersDigest();
         List<String> differing = new ArrayList<>();
         for (ClusterNode node : now.nodes()) {

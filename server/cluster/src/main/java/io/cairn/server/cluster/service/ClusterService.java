@@ -2,9 +2,7 @@ package io.cairn.server.cluster.service;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.StorageWatch;
-import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Clock;
 import io.cairn.replication.EngineNode;
 import io.cairn.replication.QuorumSettings;
@@ -48,15 +46,10 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -78,14 +71,9 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private static final long DROP_PAUSE_MILLIS = 4;
     private static final long DROP_RETRY_MILLIS = 1_000;
     private static final long STORAGE_RETRY_MILLIS = 1_000;
-    private static final long QUORUM_POLL_MILLIS = 2;
-    private static final long DRAIN_POLL_MILLIS = 20;
 
     /** A sick primary may itself break the link to its replica, and needs up to this many node timeouts to step down. */
     private static final int LINK_DOWN_TIMEOUTS = 3;
-
-    /** How long a new primary holds writes, instead of refusing them, while its replicas connect. */
-    private static final long QUORUM_WAIT_MILLIS = 1_000;
 
     private static final long NEVER_MILLIS = Long.MAX_VALUE / 4;
 
@@ -104,16 +92,11 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private final boolean isGroup;
     private final GroupBus groupBus = new GroupBus(() -> control().topology());
     private volatile Runnable beforeFollowing = () -> {};
-    private volatile @Nullable ConsumerDrain drain;
-    private volatile boolean isDraining;
     private final AtomicLong roleChanges = new AtomicLong();
     private final CountDownLatch loading = new CountDownLatch(1);
     private volatile long startedMillis;
-    private boolean isHandingOver; // Confined to the cluster-role thread, like the next two fields.
-    private long endedHandovers;
-    private long quorumDeadlineMillis;
-    private final ScheduledExecutorService role =
-            new ScheduledThreadPoolExecutor(1, task -> Threads.create("cluster-role", task));
+    private final RoleThread role = new RoleThread();
+    private final RoleHandover handover;
 
     /**
      * Reads {@code nodes.conf} and sets the {@code replicaof} directive accordingly.
@@ -141,6 +124,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         this.broker = broker;
         this.pause = pause;
         this.loops = loops;
+        handover = new RoleHandover(configuration, engine, replication, pause, role);
         isGroup = configuration.isYes(GroupDirectives.ENABLED);
         this.slots = isGroup ? new GroupData(engine.context()) : new KeyspaceSlots(engine.context());
         directives = new ClusterSettings(configuration);
@@ -200,14 +184,9 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         beforeFollowing = action;
     }
 
-    /** Makes planned handovers begin with a drain. */
-    public void drainWith(ConsumerDrain consumers) {
-        drain = consumers;
-    }
-
-    /** Returns whether a planned handover is waiting for {@code group-drain-time} to pass. */
-    public boolean isDraining() {
-        return isDraining;
+    /** Returns what holds the writes of clients during a failover. */
+    public RoleHandover handover() {
+        return handover;
     }
 
     /** Runs a task that does not block ten times per second, on the {@code bus} thread. */
@@ -248,7 +227,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             throw new IOException("the cluster bus cannot listen on any address: check the bind directive");
         }
         control.machine().listening();
-        run(this::awaitData);
+        role.run(this::awaitData);
         network.every(TICK_MILLIS, control::tick);
         LOG.info(
                 "cluster node started id={} busPort={}",
@@ -295,27 +274,6 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private boolean hasDeparted(String id) {
         Topology now = control.topology();
         return isGroup ? GroupBus.hasJoined(now) && now.node(id) == null : now.isOutsideShard(id);
-    }
-
-    private void run(Runnable work) {
-        run(0, work);
-    }
-
-    private void run(long inMillis, Runnable work) {
-        try {
-            role.schedule(
-                    () -> {
-                        try {
-                            work.run();
-                        } catch (RuntimeException | Error e) {
-                            LOG.error("cluster role or slot change failed", e);
-                        }
-                    },
-                    inMillis,
-                    TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException e) {
-            LOG.debug("server is shutting down, role change skipped", e);
-        }
     }
 
     private void done(Runnable callback) {
@@ -491,8 +449,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         changeRole(0, roleChanges.incrementAndGet(), () -> {
             promote(replication.get(), promotion);
             if (control.doMembersVote()) {
-                quorumDeadlineMillis = nowMillis() + QUORUM_WAIT_MILLIS;
-                updatePause();
+                handover.awaitQuorum();
             }
             done(promoted);
         });
@@ -500,7 +457,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
 
     /** The state machine asks only once, so a change is repeated until the storage works or a later one replaces it. */
     private void changeRole(long inMillis, long change, Runnable work) {
-        run(inMillis, () -> {
+        role.run(inMillis, () -> {
             try {
                 if (change == roleChanges.get()) {
                     work.run();
@@ -512,19 +469,6 @@ public final class ClusterService implements NodePorts, AutoCloseable {
                 changeRole(STORAGE_RETRY_MILLIS, change, work);
             }
         });
-    }
-
-    /** Pauses writes on both sides of a failover: until the former primary can redirect them, and the new one commit them. */
-    private void updatePause() {
-        boolean awaitsQuorum = quorumDeadlineMillis != 0
-                && nowMillis() < quorumDeadlineMillis
-                && engine.context().committed().lacksReplicas();
-        pause.changesRole(isHandingOver || awaitsQuorum);
-        if (awaitsQuorum) {
-            run(QUORUM_POLL_MILLIS, this::updatePause);
-        } else {
-            quorumDeadlineMillis = 0;
-        }
     }
 
     private static void promote(Replication node, Promotion promotion) {
@@ -563,7 +507,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
 
     @Override
     public void fence(Epoch epoch, Runnable fenced) {
-        run(() -> {
+        role.run(() -> {
             long delayMillis = STORAGE_RETRY_MILLIS; // The state machine repeats a failed attempt as soon as it ends.
             try {
                 replication.get().voter().fence(epoch);
@@ -571,7 +515,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             } catch (UncheckedIOException e) {
                 LOG.error("cannot take part in an election, retrying reason=\"{}\"", e.getMessage());
             } finally {
-                run(delayMillis, () -> done(fenced));
+                role.run(delayMillis, () -> done(fenced));
             }
         });
     }
@@ -583,7 +527,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     private void drop(long inMillis, BitSet gone, Runnable dropped) {
-        run(inMillis, () -> {
+        role.run(inMillis, () -> {
             long retryInMillis = DROP_RETRY_MILLIS;
             try {
                 retryInMillis = slots.drop(gone) ? DROP_PAUSE_MILLIS : 0;
@@ -599,66 +543,17 @@ public final class ClusterService implements NodePorts, AutoCloseable {
 
     @Override
     public void pause(Runnable paused) {
-        run(() -> pauseWrites(paused));
+        handover.pause(() -> done(paused));
     }
 
     @Override
     public void drainAndPause(Runnable paused) {
-        run(() -> {
-            ConsumerDrain consumers = drain;
-            isDraining = consumers != null && drainMillis() > 0 && consumers.begin();
-            awaitDrain(endedHandovers, nowMillis(), paused);
-        });
-    }
-
-    private long drainMillis() {
-        return Math.min(
-                configuration.number(GroupDirectives.DRAIN_TIME),
-                configuration.number(ClusterDirectives.MANUAL_FAILOVER_TIMEOUT) / 2);
-    }
-
-    private void awaitDrain(long handover, long sinceMillis, Runnable paused) {
-        if (handover != endedHandovers) {
-            return;
-        }
-        isDraining = isDraining && nowMillis() - sinceMillis < drainMillis();
-        if (isDraining) {
-            run(DRAIN_POLL_MILLIS, () -> awaitDrain(handover, sinceMillis, paused));
-        } else {
-            pauseWrites(paused);
-        }
-    }
-
-    private void pauseWrites(Runnable paused) {
-        replication.get().feeds().quiet(true); // Pings would move the offset that the replica must reach.
-        isHandingOver = true;
-        engine.context().exclusively(this::updatePause);
-        awaitCommits(paused);
-    }
-
-    /** The primary of a standalone group owes a reply for each write that it has executed, which a demotion would drop. */
-    private void awaitCommits(Runnable paused) {
-        CommittedOffset committed = engine.context().committed();
-        if (isGroup && isHandingOver && committed.hasPending() && !committed.lacksReplicas()) {
-            run(QUORUM_POLL_MILLIS, () -> awaitCommits(paused));
-        } else {
-            done(paused);
-        }
+        handover.drainAndPause(() -> done(paused));
     }
 
     @Override
     public void resume() {
-        run(() -> {
-            endedHandovers++;
-            isHandingOver = false;
-            isDraining = false;
-            updatePause();
-            replication.get().feeds().quiet(false);
-            ConsumerDrain consumers = drain;
-            if (consumers != null) {
-                consumers.end();
-            }
-        });
+        handover.resume();
     }
 
     @Override
@@ -677,11 +572,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     public void close() {
         memberChecks.close();
         network.close();
-        if (isLoading()) {
-            role.shutdownNow(); // The queued tasks need the data.
-        }
-        role.shutdown();
-        Threads.awaitAtShutdown("cluster-role", role::awaitTermination);
+        role.close(isLoading()); // The queued tasks need the data.
         try {
             file.close();
         } catch (IOException e) {
