@@ -66,7 +66,11 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
         context = engine.context();
         pool = engine.options().rocks().pool();
         Resources resources = new Resources(
-                MemoryBudget.spareHeapBytes(), engine.janitor()::spareBytes, engine.clock(), new Semaphore(1));
+                MemoryBudget.spareHeapBytes(),
+                engine.janitor()::spareBytes,
+                engine.clock(),
+                new Semaphore(1),
+                () -> cacheBytes > 0 && cacheBytes < pool.bytes() / 2);
         backlog = new Backlog(resources.heapBytes(), () -> all.size(), this::wake);
         readers = new Readers(context);
         indexer = new Indexer(engine, executor, directory, resources, backlog, readers);

@@ -13,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -26,10 +25,6 @@ import org.apache.lucene.index.IndexWriter;
 import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.index.Term;
 import org.apache.lucene.store.Directory;
-import org.apache.lucene.store.FileSwitchDirectory;
-import org.apache.lucene.store.MMapDirectory;
-import org.apache.lucene.store.NIOFSDirectory;
-import org.apache.lucene.store.NoLockFactory;
 import org.apache.lucene.util.IOUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -45,12 +40,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IndexFiles implements Closeable {
     private static final long KEPT_MILLIS = TimeUnit.MINUTES.toMillis(2);
-
-    /**
-     * Small segments, the term indexes and the vectors are read constantly, so they are mapped. The other files may
-     * exceed memory, and a page fault would read far more than is needed, and delay the safepoints of the JVM.
-     */
-    private static final Set<String> MAPPED = Set.of("cfs", "tip", "vec", "vex");
 
     private final Schema schema;
     private final Resources resources;
@@ -78,11 +67,7 @@ public final class IndexFiles implements Closeable {
         this.schema = schema;
         this.resources = resources;
         this.mergeThreads = new MergeThreads(resources.graphs());
-        directory = new FileSwitchDirectory(
-                MAPPED,
-                new MMapDirectory(path, NoLockFactory.INSTANCE),
-                new NIOFSDirectory(path, NoLockFactory.INSTANCE),
-                true);
+        directory = new IndexDirectory(path, resources.isCached());
         try {
             IndexCommit commit = newestUsable(isUsable);
             if (commit == null) {
