@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  *   fields-expire   point    when the first field of the hash expires
  *   failed, reason  term, bytes   instead of the following, if the key could not be indexed
  *   length          number   the weighted number of words, as the bits of a float
+ *   max-frequency   number   the weighted frequency of the most frequent word, likewise; version 1 lacks it
  *   missing         terms    the absent fields with INDEXMISSING
  *   fN              the terms, points or vector of field N
  *   vN              its numbers, or its first string
@@ -61,6 +62,7 @@ public final class Layout {
     public static final String FAILED = "failed";
     public static final String REASON = "reason";
     public static final String LENGTH = "length";
+    public static final String MAX_FREQUENCY = "max-frequency";
     public static final String MISSING = "missing";
 
     private static final int MAX_PLAIN_KEY_BYTES = 512;
@@ -139,6 +141,7 @@ public final class Layout {
         }
         if (!schema.textFields().isEmpty()) {
             fields.add(new NumericDocValuesField(LENGTH, Float.floatToIntBits(document.length())));
+            fields.add(new NumericDocValuesField(MAX_FREQUENCY, Float.floatToIntBits(document.maxFrequency())));
         }
         return fields;
     }

@@ -2,6 +2,7 @@ package io.cairn.server.search.schema;
 
 import io.cairn.engine.entry.IndexSchema.Kind;
 import io.cairn.engine.keyspace.MetaRow;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -132,6 +133,32 @@ public final class Document {
             length += field.weight() * words(field).size();
         }
         return (float) length;
+    }
+
+    /** Returns the weighted frequency of the most frequent term in all TEXT fields. */
+    public float maxFrequency() {
+        int count = schema.textFields().stream()
+                .mapToInt(field -> words(field).size())
+                .sum();
+        // Sorting brings equal terms together in little heap. Each entry has the hash of a term and its field.
+        long[] entries = new long[count];
+        int next = 0;
+        for (Field field : schema.textFields()) {
+            Words text = words(field);
+            for (int i = 0; i < text.size(); i++) {
+                entries[next++] = (text.hash(i) << Short.SIZE) | field.ordinal();
+            }
+        }
+        Arrays.sort(entries);
+        double max = 0;
+        double frequency = 0;
+        for (int i = 0; i < count; i++) {
+            boolean isRepeated = i > 0 && entries[i] >> Short.SIZE == entries[i - 1] >> Short.SIZE;
+            frequency = (isRepeated ? frequency : 0)
+                    + schema.fields().get((short) entries[i]).weight();
+            max = Math.max(max, frequency);
+        }
+        return (float) max;
     }
 
     /** Returns the value for sorting: the smallest number, or the start of the first string. It is null if there is none. */

@@ -63,6 +63,15 @@ public final class Words {
         return isEqual;
     }
 
+    /** Returns the 64-bit FNV-1a hash of a term. */
+    long hash(int index) {
+        long hash = 0xCBF29CE484222325L;
+        for (int i = start(index); i < end(index); i++) {
+            hash = (hash ^ (bytes[i] & 0xFF)) * 0x100000001B3L;
+        }
+        return hash;
+    }
+
     /** Collects terms. */
     static final class Builder {
         private byte[] bytes;
