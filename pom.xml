@@ -244,6 +244,11 @@
       </dependency>
       <dependency>
         <groupId>io.cairn</groupId>
+        <artifactId>server-tools</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.cairn</groupId>
         <artifactId>cairn-embedded</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -978,7 +983,7 @@ java.util.Date#&lt;init&gt;()
       </build>
     </profile>
 
-    <!-- For packaging/release: adds source and Javadoc jars. server/app adds the bill of materials. -->
+    <!-- For packaging/release: adds source and Javadoc jars. server/tools adds the bill of materials. -->
     <profile>
       <id>release</id>
       <build>

@@ -17,7 +17,7 @@
   <dependencies>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>server-app</artifactId>
+      <artifactId>server-tools</artifactId>
     </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>

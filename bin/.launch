@@ -99,7 +99,7 @@ newest_home() {
 
 # launch NAME ARGS...: replaces this process with "cairn ARGS...". NAME is cairn or the name of an alias.
 launch() {
-    build_jar server/app server/target/cairn-server.jar
+    build_jar server/tools server/target/cairn-server.jar
     launch_from "$SERVER_JAR" "$@"
 }
 

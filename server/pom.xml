@@ -30,6 +30,7 @@
     <module>backup</module>
     <module>search</module>
     <module>app</module>
+    <module>tools</module>
     <module>embedded</module>
     <module>junit</module>
     <module>example</module>

@@ -12,7 +12,7 @@
 
   <artifactId>server-app</artifactId>
   <name>Cairn :: server :: app</name>
-  <description>Assembles the server, and holds the command line tools. Builds server/target/cairn-server.jar.</description>
+  <description>Assembles and starts the server.</description>
 
   <properties>
     <cairn.licenses>${project.build.outputDirectory}/META-INF/licenses</cairn.licenses>
@@ -88,10 +88,6 @@
       <artifactId>logback-classic</artifactId>
     </dependency>
     <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.cairn</groupId>
       <artifactId>test-support</artifactId>
       <scope>test</scope>
@@ -101,7 +97,7 @@
   <build>
     <plugins>
       <!--
-        META-INF/licenses has the list of the libraries in the jar, and a directory of licence texts for each Maven group.
+        META-INF/licenses has a directory of licence texts for each Maven group, for the server's jar and the embedded one.
         The texts come from the libraries' jars, or from src/main/resources if those have none. PackagedJarIT checks
         that every library has its texts.
       -->
@@ -109,20 +105,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <execution>
-            <id>libraries</id>
-            <phase>prepare-package</phase>
-            <goals>
-              <goal>list</goal>
-            </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <excludeGroupIds>io.cairn</excludeGroupIds>
-              <outputScope>false</outputScope>
-              <sort>true</sort>
-              <outputFile>${cairn.licenses}/libraries.txt</outputFile>
-            </configuration>
-          </execution>
           <execution>
             <id>licenses</id>
             <phase>prepare-package</phase>
@@ -209,63 +191,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-shade-plugin</artifactId>
-        <executions>
-          <execution>
-            <phase>package</phase>
-            <goals>
-              <goal>shade</goal>
-            </goals>
-            <configuration>
-              <!-- Keep the module's plain jar too, because bench depends on it. -->
-              <outputFile>${project.basedir}/../target/cairn-server.jar</outputFile>
-              <transformers>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
-                  <mainClass>io.cairn.server.Main</mainClass>
-                  <manifestEntries>
-                    <Multi-Release>true</Multi-Release>
-                    <Implementation-Title>cairn-server</Implementation-Title>
-                    <Implementation-Version>${project.version}</Implementation-Version>
-                    <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
-                    <Add-Opens>java.base/java.nio java.base/jdk.internal.misc java.base/jdk.internal.module</Add-Opens>
-                  </manifestEntries>
-                </transformer>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
-              </transformers>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>release</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.cyclonedx</groupId>
-            <artifactId>cyclonedx-maven-plugin</artifactId>
-            <version>2.9.1</version>
-            <executions>
-              <execution>
-                <phase>package</phase>
-                <goals>
-                  <goal>makeBom</goal>
-                </goals>
-                <configuration>
-                  <projectType>application</projectType>
-                  <includeProvidedScope>false</includeProvidedScope>
-                  <outputFormat>json</outputFormat>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

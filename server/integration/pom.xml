@@ -22,7 +22,7 @@
   <dependencies>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>server-app</artifactId>
+      <artifactId>server-tools</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -26,7 +26,7 @@
   <dependencies>
     <dependency>
       <groupId>io.cairn</groupId>
-      <artifactId>server-app</artifactId>
+      <artifactId>server-tools</artifactId>
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>

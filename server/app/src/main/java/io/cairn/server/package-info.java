@@ -3,7 +3,7 @@
  * {@link io.cairn.server.Server} assembles the components, and {@link io.cairn.server.CommandList} declares the
  * commands.
  *
- * <p>Only {@code bench} and the integration tests may import from this module.
+ * <p>Only the command line tools, the embedded server, {@code bench} and tests may import from this module.
  */
 @NullMarked
 package io.cairn.server;
