@@ -18,6 +18,7 @@ import io.cairn.replication.quorum.VoterState;
 import io.cairn.replication.replica.CatchUp;
 import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.LinkState;
+import io.cairn.replication.replica.PromotionGuard;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.replication.replica.TakeOverListener;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
@@ -60,6 +62,8 @@ public final class Replication {
     private final Leader leader;
     private final Supplier<QuorumSettings> settings;
     private final CatchUp catchUp;
+    private final PromotionGuard promotion;
+    private final BooleanSupplier isManaged;
     private final ApplyLag applyLag = new ApplyLag();
     private final LinkOutage outage = new LinkOutage();
     private final ApplyThrottle throttle = new ApplyThrottle();
@@ -70,6 +74,7 @@ public final class Replication {
     /**
      * Sets up replication for an engine. The node is a primary until {@link #follow} is called.
      *
+     * @param isManaged whether Sentinel, a cluster or a standalone group decides on this node's role
      * @param primaryChanged receives the host and port of each new primary, or an empty host when this node becomes a
      *     primary; called while no batch is in progress
      */
@@ -78,6 +83,7 @@ public final class Replication {
             ReplicaFeeds feeds,
             LinkContext context,
             Supplier<QuorumSettings> settings,
+            BooleanSupplier isManaged,
             ObjIntConsumer<String> primaryChanged) {
         this.engine = engine;
         this.feeds = feeds;
@@ -94,6 +100,8 @@ public final class Replication {
                         settings,
                         (donor, address) -> context.snapshots().execute(() -> beginFetch(donor, address))));
         this.catchUp = new CatchUp(engine);
+        this.promotion = new PromotionGuard(engine);
+        this.isManaged = isManaged;
         feeds.reportTo(leader);
         feeds.relayOffset(catchUp::primaryOffset);
         engine.context().admission().typeCheck(type -> feeds.refusal(type, voter));
@@ -246,7 +254,7 @@ public final class Replication {
     }
 
     /**
-     * Implements REPLICAOF host port. Returns false if that node is already the primary, unless its last snapshot was
+     * Implements REPLICAOF host port. Returns false if that node is already the primary, unless the {@link PromotionGuard} refuses it, its last snapshot was
      * rejected or its full resyncs keep failing. Requests a full resync if the stream contained a command that cannot be applied here, or one that
      * failed and was skipped, or if a data file is corrupt.
      */
@@ -255,16 +263,20 @@ public final class Replication {
         boolean forceFullResync = engine.applier().stopped() != null
                 || engine.keyspace().divergence().first() != null
                 || isCorrupt();
-        if (!forceFullResync && current != null && current.isTo(host, port) && !current.isBackingOff()) {
+        if (!forceFullResync
+                && current != null
+                && current.isTo(host, port)
+                && !current.isBackingOff()
+                && !promotion.isGuarded()) {
             return false;
         }
-        begin(host, port, forceFullResync, next -> {});
+        begin(host, port, forceFullResync, next -> promotion.demoted(host, port));
         return true;
     }
 
     /** Records the primary during startup. {@link #resume} connects to it once the data is loaded. */
     public void expect(String host, int port) {
-        link = new ReplicaLink(host, port, false, context, voter, catchUp, feeds::dropAll);
+        link = new ReplicaLink(host, port, false, context, voter, catchUp, promotion, feeds::dropAll);
     }
 
     /** Leaves a starting node a replica without a primary, until it follows one or is promoted. */
@@ -283,12 +295,23 @@ public final class Replication {
 
     /** Resumes replication after a restart. It does not force a full resync, so an unappliable stream stays halted. */
     public void resume(String host, int port) {
-        begin(host, port, false, ReplicaLink::resume);
+        begin(host, port, false, next -> {
+            next.resume();
+            Report own = voter.report();
+            if (isManaged.getAsBoolean() || (own.isSynchronous() && own.isMember())) {
+                promotion.demoted(host, port); // the failover protocol decides whom this node follows
+            } else {
+                promotion.restarted(host, port);
+            }
+        });
     }
 
     /** Becomes a replica of one of this node's replicas, which is first asked to take over; see {@link Failover}. */
     void handOver(String host, int port, TakeOverListener successor) {
-        begin(host, port, false, next -> next.askToTakeOver(successor));
+        begin(host, port, false, next -> {
+            promotion.demoted(host, port);
+            next.askToTakeOver(successor);
+        });
     }
 
     private void begin(String host, int port, boolean forceFullResync, Consumer<ReplicaLink> prepare) {
@@ -296,7 +319,8 @@ public final class Replication {
             leader.stop();
             stopLink();
             engine.follow();
-            ReplicaLink next = new ReplicaLink(host, port, forceFullResync, context, voter, catchUp, feeds::dropAll);
+            ReplicaLink next =
+                    new ReplicaLink(host, port, forceFullResync, context, voter, catchUp, promotion, feeds::dropAll);
             prepare.accept(next);
             link = next;
             LOG.info(
@@ -369,6 +393,11 @@ public final class Replication {
             if (fetch != null) {
                 return; // the node is a primary already
             }
+            if (isManaged.getAsBoolean()) {
+                promotion.clear();
+            } else if (link != null || leader.phase() == Leader.Phase.STOPPED) {
+                promotion.promoting();
+            }
             stopLink();
             promoteEngine();
             startLeader.run();
@@ -411,8 +440,8 @@ public final class Replication {
             if (leader.phase() != Leader.Phase.FETCHING || fetch != null) {
                 return;
             }
-            ReplicaLink toDonor =
-                    new ReplicaLink(address.host(), address.port(), false, context, voter, catchUp, feeds::dropAll);
+            ReplicaLink toDonor = new ReplicaLink(
+                    address.host(), address.port(), false, context, voter, catchUp, promotion, feeds::dropAll);
             toDonor.fetchFrom(donor);
             fetch = new TailFetch(engine, donor.node(), toDonor);
             engine.follow();

@@ -15,8 +15,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The handshake, and each answer to a heartbeat, gives a <i>target</i>: an offset that includes everything that the
  * primary had when the replica asked. The <i>age</i> of the data counts from the question of the last target that the
- * replica has received. A primary that answers no heartbeats gives only the first target, and after that the replica is
- * assumed to be current whenever it receives data.
+ * replica has received. Redis and Valkey answer no heartbeats. If it took long to reach their target, they may have buffered
+ * any amount meanwhile, so an {@link OffsetQuery} gets the next one. Once a target is reached promptly, or if the primary
+ * cannot be asked, the replica is assumed to be current whenever it receives data.
  *
  * <p>A replica becomes <i>far behind</i> when it learns that it lacks more than {@link #FAR_BYTES} while its data is older
  * than {@link #FAR_MILLIS}, or of unknown age. Time alone never has that effect, so a replica whose primary has failed
@@ -38,6 +39,9 @@ public final class CatchUp {
     /** Two periods of the heartbeat. */
     static final long LAGGING_MILLIS = 2_000;
 
+    /** A target that takes longer to reach says too little about a primary without heartbeats. */
+    static final long PROMPT_MILLIS = 1_000;
+
     private static final Logger LOG = LoggerFactory.getLogger(CatchUp.class);
     private static final String FILE = "BEHIND";
     private static final int TARGETS_MAX = 4096;
@@ -53,6 +57,8 @@ public final class CatchUp {
     private final Deque<Target> targets = new ArrayDeque<>(); // that have not been reached
     private boolean isFollowing;
     private boolean hasHeartbeats;
+    private boolean answersQueries;
+    private volatile boolean isQuerying; // until the target of a query is reached promptly
     private long timelyOffset; // the end of what has arrived without delay
     private volatile long caughtUpMillis = UNKNOWN;
     private volatile long primaryOffset;
@@ -85,9 +91,9 @@ public final class CatchUp {
         return isFarBehind;
     }
 
-    /** Whether the replica is far behind, or has yet to apply what it received to end that state. */
+    /** Whether the replica is or may be far behind, or has yet to apply what it received to end that state. */
     public boolean isCatchingUp() {
-        return isFarBehind || engine.applied() < applyUpTo;
+        return isFarBehind || isQuerying || engine.applied() < applyUpTo;
     }
 
     /** Whether a primary that still has its data should wait for this replica before it steps down. */
@@ -125,6 +131,7 @@ public final class CatchUp {
     /** Forgets the primary, because this node has been promoted. It must run on the link thread. */
     public void reset() {
         isFollowing = false;
+        isQuerying = false;
         targets.clear();
         caughtUpMillis = UNKNOWN;
         primaryOffset = 0;
@@ -138,7 +145,9 @@ public final class CatchUp {
      *
      * @param askedMillis the monotonic time of the handshake that gave the offset
      */
-    void connected(long offset, long askedMillis, boolean answersHeartbeats) {
+    void connected(long offset, long askedMillis, boolean answersHeartbeats, boolean answersInfo) {
+        answersQueries = answersInfo && !answersHeartbeats;
+        isQuerying = false;
         isFollowing = true;
         hasHeartbeats = answersHeartbeats;
         targets.clear();
@@ -151,6 +160,7 @@ public final class CatchUp {
 
     /** Called when the stream begins. */
     void online() {
+        timelyOffset = Math.min(timelyOffset, engine.offset()); // a full resync may have lowered it
         restartEstimate(now());
         received();
     }
@@ -168,6 +178,16 @@ public final class CatchUp {
         received();
     }
 
+    /** Whether the next target must come from an {@link OffsetQuery}. */
+    boolean needsQuery() {
+        return isQuerying && targets.isEmpty();
+    }
+
+    /** Adds the target of a query. It counts from the reply, so that a distant primary is not asked forever. */
+    void queried(long offset) {
+        answered(offset, now());
+    }
+
     /** Called when data of the stream has been appended to the WAL. */
     void received() {
         if (!isFollowing) {
@@ -182,7 +202,11 @@ public final class CatchUp {
             caughtUpMillis = reached.askedMillis;
             hasReached = true;
         }
-        if (!hasHeartbeats && targets.isEmpty()) {
+        if (hasReached && answersQueries) {
+            applyUpTo = isQuerying ? offset : applyUpTo;
+            isQuerying = isOlderThan(PROMPT_MILLIS, now);
+        }
+        if (isAssumedCurrent()) {
             caughtUpMillis = now;
         }
         if (!isOlderThan(LAGGING_MILLIS, now)) {
@@ -206,9 +230,14 @@ public final class CatchUp {
 
     /** Called when an established link is lost. Without heartbeats, an idle link counts as current until then. */
     void disconnected() {
-        if (isFollowing && !hasHeartbeats && targets.isEmpty()) {
+        if (isFollowing && isAssumedCurrent()) {
             caughtUpMillis = now();
         }
+        isQuerying = false;
+    }
+
+    private boolean isAssumedCurrent() {
+        return !hasHeartbeats && !isQuerying && targets.isEmpty();
     }
 
     /** Bytes that arrive while a target is overdue were missing too, although no answer has announced them. */

@@ -27,8 +27,8 @@ public interface Connector {
     /** Starts connecting asynchronously. */
     void connect(String host, int port, Events events);
 
-    /** Like {@link #connect}, for a connection beside the link's own that carries only a snapshot. */
-    default void connectForSnapshot(String host, int port, Events events) {
+    /** Like {@link #connect}, for a connection beside the link's own, which does not carry the stream. */
+    default void connectBeside(String host, int port, Events events) {
         connect(host, port, events);
     }
 

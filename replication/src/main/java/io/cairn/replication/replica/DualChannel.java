@@ -114,7 +114,7 @@ final class DualChannel {
 
     /** Opens the second connection. */
     void start(String host, int port) {
-        context.connector().connectForSnapshot(host, port, new SecondEvents());
+        context.connector().connectBeside(host, port, new SecondEvents());
     }
 
     /** The bytes of the stream that the link has yet to get. */

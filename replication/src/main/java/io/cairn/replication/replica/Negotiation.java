@@ -24,6 +24,7 @@ final class Negotiation {
     private final LinkControl control;
     private final Streaming streaming;
     private final FullResync fullResync;
+    private final PromotionGuard promotion;
     private final Consumer<String> historyChanged;
 
     private TakeOver takeOver = new TakeOver(null);
@@ -36,6 +37,7 @@ final class Negotiation {
             LinkControl control,
             Streaming streaming,
             FullResync fullResync,
+            PromotionGuard promotion,
             Consumer<String> historyChanged) {
         this.context = context;
         this.engine = context.engine();
@@ -43,6 +45,7 @@ final class Negotiation {
         this.control = control;
         this.streaming = streaming;
         this.fullResync = fullResync;
+        this.promotion = promotion;
         this.historyChanged = historyChanged;
     }
 
@@ -89,23 +92,29 @@ final class Negotiation {
         }
     }
 
-    /** Applies the failover protocol to a completed handshake, and disconnects unless this node may synchronize. */
-    private boolean mayFollow(Handshake completed) {
+    /** Disconnects unless the last promotion and the failover protocol let this node synchronize. */
+    private boolean mayFollow(Handshake completed) throws IOException {
         takeOver.onHello(completed.reply());
         if (takeOver.isPending() || link.isStopped()) {
             return !link.isStopped();
+        }
+        if (!promotion.permits(completed.primaryIds(), completed.primaryOffset())) {
+            refuse(promotion.refusal(link.host, link.port));
+            return false;
         }
         Voter.Decision decision = link.quorum.meet(completed.reply(), completed.relation());
         switch (decision) {
             case FOLLOW -> {}
             case REPORT -> control.reconnect("the primary needs this node's new report");
             case WAIT -> control.disconnect("the primary cannot serve replicas yet");
-            case REFUSE -> {
-                LOG.warn("refusing to replicate primary={} reason=\"{}\"", link.address(), link.quorum.refusal());
-                control.disconnect("the primary may lack acknowledged writes");
-            }
+            case REFUSE -> refuse(link.quorum.refusal());
         }
         return decision == Voter.Decision.FOLLOW;
+    }
+
+    private void refuse(@Nullable String reason) {
+        LOG.warn("refusing to replicate primary={} reason=\"{}\"", link.address(), reason);
+        control.disconnect("the primary may lack acknowledged writes");
     }
 
     private void follow(Handshake completed) {

@@ -43,6 +43,7 @@ public final class ReplicaLink {
     private final Supplier<ReplicationSettings> settings;
     private final Clock clock;
     private final CatchUp catchUp;
+    private final PromotionGuard promotion;
     private final LinkConnection link;
     private final Streaming streaming;
     private final FullResync fullResync;
@@ -62,17 +63,19 @@ public final class ReplicaLink {
             LinkContext context,
             Voter voter,
             CatchUp catchUp,
+            PromotionGuard promotion,
             Consumer<String> historyChanged) {
         this.engine = context.engine();
         this.connector = context.connector();
         this.settings = context.settings();
         this.clock = context.clock();
         this.catchUp = catchUp;
+        this.promotion = promotion;
         LinkControl control = new Control();
         this.link = new LinkConnection(host, port, forceFullResync, context, voter);
         this.streaming = new Streaming(context, link, catchUp, voter);
         this.fullResync = new FullResync(context, link, control, streaming, historyChanged);
-        this.negotiation = new Negotiation(context, link, control, streaming, fullResync, historyChanged);
+        this.negotiation = new Negotiation(context, link, control, streaming, fullResync, promotion, historyChanged);
     }
 
     // ---- readable by all threads
@@ -169,7 +172,8 @@ public final class ReplicaLink {
 
     /** Why this node refuses to follow the primary, or null if it does not. */
     public @Nullable String refusal() {
-        return link.quorum.refusal();
+        String afterPromotion = promotion.refusal(link.host, link.port);
+        return afterPromotion == null ? link.quorum.refusal() : afterPromotion;
     }
 
     /** Whether this link leads directly to a primary that waits for replicas, given this node's own N. */
@@ -246,6 +250,7 @@ public final class ReplicaLink {
                     streaming.acknowledgeIfDue(now);
                 }
                 streaming.sendHeartbeat(now);
+                streaming.queryOffset(now);
                 link.quorum.tick();
             }
             case NONE, STOPPED, REWIND -> {}
@@ -286,6 +291,7 @@ public final class ReplicaLink {
             engine.keyspace().divergence().valkeyIds().add(engine.identity().id());
         }
         link.backoff.reset();
+        promotion.followed();
         fullResync.online();
         link.policy.online();
         streaming.open(reason);

@@ -25,6 +25,7 @@ final class Streaming {
     private final Acknowledgements acknowledgements;
     private final Backpressure backpressure;
     private @Nullable LinkStream stream;
+    private @Nullable OffsetQuery query;
 
     Streaming(LinkContext context, LinkConnection link, CatchUp catchUp, Voter voter) {
         this.context = context;
@@ -47,7 +48,12 @@ final class Streaming {
     /** Sets the offset that this node must reach to have caught up. */
     void targetOffset(long offset) {
         if (!link.quorum.isFetching()) {
-            catchUp.connected(offset, link.primary().handshakeMillis(), link.timeout.hasHeartbeats());
+            PrimaryInfo primary = link.primary();
+            catchUp.connected(
+                    offset,
+                    primary.handshakeMillis(),
+                    link.timeout.hasHeartbeats(),
+                    primary.ids() != null && !primary.isCairn());
         }
     }
 
@@ -107,6 +113,9 @@ final class Streaming {
         if (ended != null) {
             ended.close();
         }
+        if (query != null) {
+            query.close();
+        }
         backpressure.clear();
     }
 
@@ -116,6 +125,16 @@ final class Streaming {
         ByteBuffer heartbeat = link.timeout.heartbeat(now);
         if (heartbeat != null) {
             link.send(heartbeat);
+        }
+    }
+
+    /** Asks a primary without heartbeats for its offset, if that is needed and no query is in progress. */
+    void queryOffset(long now) {
+        if (query != null && !query.isDone()) {
+            query.checkTimeout(now);
+        } else if (catchUp.needsQuery()) {
+            query = new OffsetQuery(context, catchUp);
+            context.connector().connectBeside(link.host, link.port, query);
         }
     }
 

@@ -174,7 +174,15 @@ class ChunkDownloadTest {
                 () -> ReplicationSettings.defaults(1),
                 () -> 0);
         Voter voter = new Voter(new EngineNode(engine, () -> QuorumSettings.DEFAULTS), VoterState.NONE);
-        link = new ReplicaLink("primary", 1, false, context, voter, new CatchUp(context.engine()), reason -> {});
+        link = new ReplicaLink(
+                "primary",
+                1,
+                false,
+                context,
+                voter,
+                new CatchUp(context.engine()),
+                new PromotionGuard(context.engine()),
+                reason -> {});
         link.start();
         run(onLink);
     }

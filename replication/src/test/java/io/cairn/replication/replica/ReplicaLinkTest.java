@@ -32,6 +32,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,6 +68,8 @@ class ReplicaLinkTest {
     private Engine engine;
     private ReplicaLink link;
     private CatchUp catchUp;
+    private PromotionGuard promotion;
+    private final Queue<Connector.Events> queries = new ArrayDeque<>();
     private long logBytesMax = 1L << 30;
     private int pauses;
     private Connector.@Nullable Events connection;
@@ -80,6 +83,7 @@ class ReplicaLinkTest {
         Supplier<ReplicationSettings> settings = () -> new ReplicationSettings(
                 1, null, null, null, 60_000, 10_000, true, logBytesMax, 16, null, false, 0, 0, false, 2_000);
         catchUp = new CatchUp(engine);
+        promotion = new PromotionGuard(engine);
         link = new ReplicaLink(
                 "primary",
                 1,
@@ -94,6 +98,7 @@ class ReplicaLinkTest {
                         () -> 0),
                 new Voter(new EngineNode(engine, () -> QuorumSettings.DEFAULTS), VoterState.NONE),
                 catchUp,
+                promotion,
                 reason -> {});
     }
 
@@ -579,6 +584,133 @@ class ReplicaLinkTest {
         assertFalse(sent.toString().contains("HEARTBEAT"));
     }
 
+    /** Completes a full resync from Redis at offset 0, which takes 15 seconds. */
+    private void resyncSlowly() throws IOException {
+        follow();
+        synchronize(infoAt(PRIMARY, 0));
+        answer("+FULLRESYNC " + PRIMARY + " 0\r\n$" + snapshot().length() + "\r\n" + snapshot());
+        clock.addAndGet(15_000);
+        onSnapshot.remove().run();
+        run();
+        assertEquals(LinkState.CONNECTED, link.state());
+        assertTrue(catchUp.isCatchingUp());
+    }
+
+    private static String infoAt(String id, long offset) {
+        return history(id, "0".repeat(40), -1) + "master_repl_offset:" + offset + "\r\n";
+    }
+
+    private void answerQuery(long offset) {
+        String info = infoAt(PRIMARY, offset);
+        answerQuery("$" + info.length() + "\r\n" + info + "\r\n");
+    }
+
+    private void answerQuery(String reply) {
+        link.tick();
+        link.tick();
+        assertEquals(1, queries.size());
+        Connector.Events query = queries.remove();
+        query.connected(new Channel());
+        for (byte each : reply.getBytes(ISO_8859_1)) {
+            query.received(ByteBuffer.wrap(new byte[] {each}));
+        }
+        query.closed("closed");
+    }
+
+    @Test
+    void replicaOfRedisCatchesUpUntilItReachesAQueriedOffsetPromptly() throws IOException {
+        resyncSlowly();
+        answerQuery(2L * WRITES.length());
+        assertTrue(catchUp.isFarBehind());
+        assertEquals(2L * WRITES.length(), catchUp.bytesLeft());
+        clock.addAndGet(8_000);
+        answer(WRITES + WRITES);
+        assertTrue(catchUp.isFarBehind(), "the primary may have buffered more meanwhile");
+        answerQuery(3L * WRITES.length());
+        for (int i = 0; i < 5; i++) {
+            clock.addAndGet(500);
+            answer(WRITES);
+            link.tick();
+            assertFalse(catchUp.isFarBehind());
+            assertTrue(queries.isEmpty());
+        }
+    }
+
+    @Test
+    void replicaOfAnIdleRedisIsCurrentAfterOneQuery() throws IOException {
+        resyncSlowly();
+        answerQuery(0);
+        assertFalse(catchUp.isCatchingUp());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "-NOPERM no\r\n", "$x\r\n", "$20\r\nmaster_repl_offset:9\r\n"})
+    void replicaIsAssumedToBeCurrentIfTheQueryFails(String reply) throws IOException {
+        resyncSlowly();
+        answerQuery(reply);
+        assertFalse(catchUp.isCatchingUp());
+        assertEquals(LinkState.CONNECTED, link.state());
+    }
+
+    private void recordPromotion() {
+        PromotionGuard before = new PromotionGuard(engine);
+        before.restarted("Primary", 1);
+        before.demoted("later", 2);
+        before.promoting();
+    }
+
+    @Test
+    void promotedNodeFollowsItsFormerPrimaryOnlyIfThatHasAllWrites() {
+        write();
+        long first = engine.offset();
+        write();
+        String id = engine.identity().id();
+        recordPromotion();
+        promotion.restarted("primary", 1);
+        follow();
+        String forked = history(PRIMARY, id, first + 1) + "master_repl_offset:9000\r\n";
+        for (String info : List.of("", infoAt(PRIMARY, 0), infoAt(PRIMARY, 9000), infoAt(id, first), forked)) {
+            String request = synchronize(info);
+            assertFalse(request.contains("PSYNC"), info);
+            assertEquals(LinkState.CONNECT, link.state(), info);
+            assertTrue(String.valueOf(link.refusal()).matches(".*REPLICAOF NO ONE.*REPLICAOF primary 1"));
+        }
+        assertTrue(synchronize(infoAt(id, engine.offset())).contains("PSYNC"));
+        answer("+CONTINUE\r\n");
+        assertNull(link.refusal());
+        assertFalse(Files.exists(directory.resolve("PROMOTED")));
+    }
+
+    @Test
+    void messagesAfterAPromotionAreNoReasonToRefuse() throws IOException {
+        write();
+        long written = engine.offset();
+        message();
+        recordPromotion();
+        promotion.restarted("later", 2);
+        assertTrue(promotion.isGuarded());
+        assertTrue(promotion.permits(engine.identity(), written));
+    }
+
+    @Test
+    void recordOfAPromotionAppliesToAnotherPrimaryOnlyIfItIsCorrupt() throws IOException {
+        recordPromotion();
+        Path file = directory.resolve("PROMOTED");
+        byte[] intact = Files.readAllBytes(file);
+        for (int i = 0; i < intact.length; i++) {
+            byte[] flipped = intact.clone();
+            flipped[i] ^= 1;
+            for (byte[] corrupt : List.of(flipped, Arrays.copyOf(intact, i))) {
+                Files.write(file, corrupt);
+                promotion.restarted("other", 1);
+                assertTrue(promotion.isGuarded(), "byte " + i);
+            }
+        }
+        Files.write(file, intact);
+        promotion.restarted("other", 1);
+        assertFalse(promotion.isGuarded() || Files.exists(file));
+    }
+
     @Test
     void silentLinkAndSilentHandshakeEndAfterTheLinkTimeout() {
         follow();
@@ -685,6 +817,15 @@ class ReplicaLinkTest {
 
     /** One connection at a time, open at once. */
     private final class Network implements Connector {
+        @Override
+        public void connectBeside(String host, int port, Events events) {
+            if (events instanceof OffsetQuery) {
+                queries.add(events);
+            } else {
+                connect(host, port, events);
+            }
+        }
+
         @Override
         public void connect(String host, int port, Events events) {
             connection = events;

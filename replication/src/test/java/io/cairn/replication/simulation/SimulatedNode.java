@@ -156,6 +156,7 @@ final class SimulatedNode {
                         () -> settings,
                         world.random()::nextLong),
                 () -> QuorumSettings.DEFAULTS,
+                () -> true,
                 (host, toPort) -> {});
         replication.leader().require(acks);
         replication.open();

@@ -72,7 +72,7 @@ final class LinkNetwork implements Connector, AutoCloseable {
     }
 
     @Override
-    public void connectForSnapshot(String host, int port, Events events) {
+    public void connectBeside(String host, int port, Events events) {
         connect(host, port, new Input(events, false));
     }
 

@@ -70,6 +70,7 @@ public final class ReplicationService implements AutoCloseable {
     private final ReplicaChecks checks;
     private volatile Supplier<QuorumSettings.@Nullable InCluster> cluster = () -> null;
     private volatile Supplier<Survival.Setup> setup = () -> Survival.Setup.outsideCluster(false);
+    private volatile BooleanSupplier isInGroup = () -> false;
     private final Waiters waiters;
 
     /**
@@ -114,6 +115,7 @@ public final class ReplicationService implements AutoCloseable {
                         this::settings,
                         () -> ThreadLocalRandom.current().nextLong()),
                 this::quorumSettings,
+                this::isManaged,
                 this::primaryChanged);
         configuration.follow(
                 Directives.MIN_REPLICAS_TO_ACK,
@@ -240,6 +242,13 @@ public final class ReplicationService implements AutoCloseable {
         setup = () -> Survival.Setup.outsideCluster(broker.subscribers(hello) > 0);
     }
 
+    /** Whether Sentinel, a cluster or a standalone group decides on this node's role. */
+    private boolean isManaged() {
+        return configuration.hasBus()
+                ? configuration.isYes(ClusterDirectives.ENABLED) || isInGroup.getAsBoolean()
+                : setup.get().isAutomatic();
+    }
+
     private @Nullable String nodeId() {
         QuorumSettings.InCluster place = cluster.get();
         return place == null ? null : place.nodeId();
@@ -251,6 +260,7 @@ public final class ReplicationService implements AutoCloseable {
 
     /** Returns the replication commands. {@code isInGroup} tells whether a standalone group decides on the role. */
     public List<Command> commands(BooleanSupplier isInGroup) {
+        this.isInGroup = isInGroup;
         List<Command> commands = new ArrayList<>();
         commands.addAll(new PrimaryCommands(
                         engine,

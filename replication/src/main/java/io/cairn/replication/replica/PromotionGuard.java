@@ -1,0 +1,158 @@
+package io.cairn.replication.replica;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.cairn.engine.Engine;
+import io.cairn.engine.replay.LaterWrites;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.platform.files.LocalFiles;
+import io.cairn.wal.Wal;
+import io.cairn.wal.WalIdentity;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.Locale;
+import java.util.Set;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a {@code replicaof} that predates a promotion from discarding writes after a restart.
+ *
+ * <p>A manual promotion first records every primary that the process has had, because the configuration may name any of
+ * them. A node that restarts as a replica of one of them is <i>guarded</i>: it follows only a primary that has all of its
+ * writes. Replication IDs cannot replace the record, because a stale server that was restarted looks like a successor.
+ *
+ * <pre>
+ *   PROMOTED := 'cairn-promoted 1' LF ( host ' ' port LF )* crc LF      the CRC32C of all before it, in hexadecimal
+ * </pre>
+ *
+ * <p>A file that cannot be read stands for every primary. It is deleted when the node has followed a primary, is told to,
+ * or starts with another {@code replicaof} or none.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class PromotionGuard {
+    private static final Logger LOG = LoggerFactory.getLogger(PromotionGuard.class);
+    private static final String FILE = "PROMOTED";
+    private static final String HEADER = "cairn-promoted 1\n";
+
+    private final Engine engine;
+    private final Path file;
+    private final Set<String> primaries = new LinkedHashSet<>(); // guarded by this
+    private volatile boolean isGuarded;
+
+    /** Creates the state of a node that is not guarded. */
+    public PromotionGuard(Engine engine) {
+        this.engine = engine;
+        this.file = engine.options().directory().resolve(FILE);
+    }
+
+    /** Called when the node starts as a replica of its configured primary. */
+    public synchronized void restarted(String host, int port) {
+        primaries.add(line(host, port));
+        isGuarded = isRecorded(line(host, port));
+        if (!isGuarded) {
+            clear();
+        }
+    }
+
+    /** Called when the node is told to follow a primary, which may discard its writes. */
+    public synchronized void demoted(String host, int port) {
+        primaries.add(line(host, port));
+        clear();
+    }
+
+    /** Called before a manual promotion, which must not take place if this fails. */
+    public synchronized void promoting() {
+        if (primaries.isEmpty()) {
+            clear(); // the node has started without replicaof
+            return;
+        }
+        try {
+            LocalFiles.replace(
+                    file,
+                    ".new",
+                    withChecksum(HEADER + String.join("", primaries)).getBytes(UTF_8));
+        } catch (IOException e) {
+            throw new StorageException("cannot record the promotion in " + file + ": " + e.getMessage(), e);
+        }
+        isGuarded = false;
+    }
+
+    /** Deletes the record. A failure is only logged, because a record that remains discards nothing. */
+    public synchronized void clear() {
+        isGuarded = false;
+        try {
+            if (Files.exists(file)) {
+                Files.delete(file);
+                LocalFiles.sync(engine.options().directory());
+            }
+        } catch (IOException e) {
+            LOG.warn("cannot delete the record of the last promotion file={}", file, e);
+        }
+    }
+
+    /** Whether the configured primary has yet to show that it has all writes of this node. */
+    public boolean isGuarded() {
+        return isGuarded;
+    }
+
+    /** Called when a link has synchronized. It leaves the record of a concurrent promotion alone. */
+    synchronized void followed() {
+        if (isGuarded) {
+            clear();
+        }
+    }
+
+    /** Whether this node may synchronize with a primary that has reported these IDs, if any, and this offset. */
+    boolean permits(@Nullable WalIdentity ids, long offset) throws IOException {
+        if (!isGuarded || engine.offset() == 0) {
+            return true;
+        }
+        long common = ids == null ? -1 : Math.min(engine.identity().commonEnd(ids), offset);
+        return common >= engine.offset()
+                || (common >= 0 && engine.wal() instanceof Wal wal && !LaterWrites.mayExist(wal, common));
+    }
+
+    /** The cause and both remedies while the node is guarded, and otherwise null. */
+    @Nullable
+    String refusal(String host, int port) {
+        return isGuarded
+                ? "this node was promoted after its replicaof was set, and that primary may lack its writes. To keep them,"
+                        + " run REPLICAOF NO ONE and remove replicaof from the configuration. To discard them, run REPLICAOF "
+                        + line(host, port).strip()
+                : null;
+    }
+
+    private boolean isRecorded(String line) {
+        try {
+            String text = new String(Files.readAllBytes(file), UTF_8);
+            String content = text.substring(0, text.lastIndexOf('\n', text.length() - 2) + 1);
+            if (content.startsWith(HEADER) && text.equals(withChecksum(content))) {
+                return content.contains("\n" + line);
+            }
+            LOG.warn(
+                    "the record of the last promotion is corrupt or too new, and applies to any primary file={}", file);
+        } catch (NoSuchFileException e) {
+            return false;
+        } catch (IOException e) {
+            LOG.warn("the record of the last promotion is unreadable, and applies to any primary file={}", file, e);
+        }
+        return true;
+    }
+
+    private static String line(String host, int port) {
+        return host.toLowerCase(Locale.ROOT).replaceAll("[^!-~]", "?") + " " + port + "\n";
+    }
+
+    private static String withChecksum(String content) {
+        CRC32C crc = new CRC32C();
+        crc.update(content.getBytes(UTF_8));
+        return content + Long.toHexString(crc.getValue()) + "\n";
+    }
+}
