@@ -3,9 +3,9 @@ package io.cairn.bench.scale;
 import static io.cairn.bench.scale.Traffic.command;
 import static io.cairn.server.command.TextBytes.ascii;
 
-import io.cairn.bench.recovery.JsonValues;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
@@ -184,7 +184,8 @@ enum DataKind {
 
     /** JSON texts that are generated on first use, to save the client's CPU time. Equal ones are rarely adjacent. */
     private static final class Documents {
-        private static final int RECORDS = 7;
+        private static final int RECORDS = 5;
+        private static final int TOKEN_BYTES = 135;
         private static final byte[][] TEXTS = new byte[1 << 14][];
 
         static {
@@ -192,10 +193,18 @@ enum DataKind {
             for (int text = 0; text < TEXTS.length; text++) {
                 StringJoiner records = new StringJoiner(",", "{\"users\":[", "]}");
                 for (int i = 0; i < RECORDS; i++) {
-                    records.add(JsonValues.document(random.nextInt(100_000_000), random));
+                    records.add(user(random));
                 }
                 TEXTS[text] = ascii(records.toString());
             }
+        }
+
+        /** The token does not compress, so that the dataset is as large on disk as those of the other kinds. */
+        private static String user(SplittableRandom random) {
+            byte[] token = new byte[TOKEN_BYTES];
+            random.nextBytes(token);
+            return "{\"id\":" + random.nextInt(100_000_000) + ",\"logins\":" + random.nextInt(1000) + ",\"token\":\""
+                    + Base64.getUrlEncoder().encodeToString(token) + "\"}";
         }
 
         static byte[] any(SplittableRandom random) {
