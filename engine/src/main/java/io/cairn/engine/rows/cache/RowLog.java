@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  * nothing.
  *
  * <pre>
- *   record (8-byte aligned)  version(4) hash(4) namespace(4) kind(1) key length(3)
- *                            row length(4, -1 = known to be absent) record size(4) key row
+ *   record (8-byte aligned)  version(4) hash(4) namespace(4) key length(2) row length(2, -1 = known to be absent)
+ *                            shape(2) key row
+ *   shape                    the record's size, a multiple of 8, plus its kind
  * </pre>
  *
  * <p>Positions only increase, and a record is in segment {@code position / SEGMENT_BYTES} modulo the ring size. One
@@ -30,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class RowLog {
     static final int SEGMENT_BYTES = CacheMemory.SEGMENT_BYTES;
+
+    /** The lengths in a record of this size fit into 15 bits, and its size into 16. */
     static final int RECORD_MAX = SEGMENT_BYTES / 8;
 
     /** The result of a read that found another key's record. */
@@ -39,6 +42,8 @@ final class RowLog {
     static final byte[] TORN = new byte[0];
 
     private static final VarHandle INT = MethodHandles.byteBufferViewVarHandle(int[].class, ByteOrder.nativeOrder());
+    private static final VarHandle SHORT =
+            MethodHandles.byteBufferViewVarHandle(short[].class, ByteOrder.nativeOrder());
     private static final VarHandle LONG_OF_BUFFER =
             MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.nativeOrder());
     private static final VarHandle LONG_OF_ARRAY =
@@ -46,12 +51,11 @@ final class RowLog {
     private static final int HASH_AT = 4;
     private static final int NAMESPACE_AT = 8;
     private static final int KEY_LENGTH_AT = 12;
-    private static final int ROW_LENGTH_AT = 16;
-    private static final int SIZE_AT = 20;
-    private static final int HEADER_BYTES = 24;
+    private static final int ROW_LENGTH_AT = 14;
+    private static final int SHAPE_AT = 16;
+    private static final int HEADER_BYTES = 18;
     private static final int NO_ROW = -1;
-    private static final int KIND_SHIFT = 24;
-    private static final int KEY_LENGTH_MASK = (1 << KIND_SHIFT) - 1;
+    private static final int KIND_MASK = 7;
 
     /** The newest segments, up to this many and an eighth of the log, hold records that count as just inserted. */
     private static final int RECENT_SEGMENTS_MAX = 8;
@@ -121,7 +125,7 @@ final class RowLog {
         if (!isFor(segment, at, kind, hash, namespace, key)) {
             return isTorn(segment, at, version, position) ? TORN : OTHER;
         }
-        int length = (int) INT.get(segment, at + ROW_LENGTH_AT);
+        int length = (short) SHORT.get(segment, at + ROW_LENGTH_AT);
         int rowAt = at + HEADER_BYTES + key.length;
         if (length < NO_ROW || length > SEGMENT_BYTES - rowAt) {
             return TORN;
@@ -145,11 +149,12 @@ final class RowLog {
         }
         int at = offset(position);
         int change = (int) INT.getAcquire(segment, at);
-        int keyLength = (int) INT.get(segment, at + KEY_LENGTH_AT) ^ kind << KIND_SHIFT; // too long for another kind
-        int length = (int) INT.get(segment, at + ROW_LENGTH_AT);
+        int keyLength = (short) SHORT.get(segment, at + KEY_LENGTH_AT);
+        int length = (short) SHORT.get(segment, at + ROW_LENGTH_AT);
         int keyAt = at + HEADER_BYTES;
         int remaining = SEGMENT_BYTES - keyAt;
         if ((change & 1) != 0
+                || kind(segment, at) != kind
                 || keyLength < Long.BYTES
                 || keyLength > remaining
                 || length < 0
@@ -176,7 +181,7 @@ final class RowLog {
         if (segment != null) {
             int at = offset(position);
             int version = (int) INT.getAcquire(segment, at);
-            int kind = (int) INT.get(segment, at + KEY_LENGTH_AT) >>> KIND_SHIFT;
+            int kind = kind(segment, at);
             int hash = (int) INT.get(segment, at + HASH_AT);
             if (!isTorn(segment, at, version, position)) {
                 to.accept(kind, hash);
@@ -209,7 +214,8 @@ final class RowLog {
     private static boolean isFor(ByteBuffer segment, int at, int kind, int hash, int namespace, byte[] key) {
         return (int) INT.get(segment, at + HASH_AT) == hash
                 && (int) INT.get(segment, at + NAMESPACE_AT) == namespace
-                && (int) INT.get(segment, at + KEY_LENGTH_AT) == (kind << KIND_SHIFT | key.length)
+                && kind(segment, at) == kind
+                && (short) SHORT.get(segment, at + KEY_LENGTH_AT) == key.length
                 && key.length <= SEGMENT_BYTES - HEADER_BYTES - at
                 && sameKey(segment, at + HEADER_BYTES, key);
     }
@@ -240,7 +246,7 @@ final class RowLog {
     boolean replace(long position, byte[] key, byte @Nullable [] row) {
         ByteBuffer segment = segment(position);
         int at = offset(position);
-        if (recordBytes(key, row) > (int) INT.get(segment, at + SIZE_AT)) {
+        if (recordBytes(key, row) > size(segment, at)) {
             return false;
         }
         int version = (int) INT.get(segment, at);
@@ -252,7 +258,7 @@ final class RowLog {
     }
 
     private static void put(ByteBuffer segment, int at, int keyLength, byte @Nullable [] row) {
-        INT.set(segment, at + ROW_LENGTH_AT, row == null ? NO_ROW : row.length);
+        SHORT.set(segment, at + ROW_LENGTH_AT, (short) (row == null ? NO_ROW : row.length));
         if (row != null) {
             segment.put(at + HEADER_BYTES + keyLength, row);
         }
@@ -291,8 +297,8 @@ final class RowLog {
         INT.set(segment, at, 0);
         INT.set(segment, at + HASH_AT, hash);
         INT.set(segment, at + NAMESPACE_AT, namespace);
-        INT.set(segment, at + KEY_LENGTH_AT, kind << KIND_SHIFT | key.length);
-        INT.set(segment, at + SIZE_AT, size);
+        SHORT.set(segment, at + KEY_LENGTH_AT, (short) key.length);
+        SHORT.set(segment, at + SHAPE_AT, (short) (size | kind));
         segment.put(at + HEADER_BYTES, key);
         put(segment, at, key.length, row);
         headOffset += size;
@@ -350,11 +356,19 @@ final class RowLog {
     }
 
     int size(long position) {
-        return (int) INT.get(segment(position), offset(position) + SIZE_AT);
+        return size(segment(position), offset(position));
+    }
+
+    private static int size(ByteBuffer segment, int at) {
+        return Short.toUnsignedInt((short) SHORT.get(segment, at + SHAPE_AT)) & ~KIND_MASK;
     }
 
     int kind(long position) {
-        return (int) INT.get(segment(position), offset(position) + KEY_LENGTH_AT) >>> KIND_SHIFT;
+        return kind(segment(position), offset(position));
+    }
+
+    private static int kind(ByteBuffer segment, int at) {
+        return (short) SHORT.get(segment, at + SHAPE_AT) & KIND_MASK;
     }
 
     int hash(long position) {
@@ -367,13 +381,13 @@ final class RowLog {
 
     /** Whether the record marks its row as absent. */
     boolean isAbsent(long position) {
-        return (int) INT.get(segment(position), offset(position) + ROW_LENGTH_AT) == NO_ROW;
+        return (short) SHORT.get(segment(position), offset(position) + ROW_LENGTH_AT) == NO_ROW;
     }
 
     byte[] key(long position) {
         ByteBuffer segment = segment(position);
         int at = offset(position);
-        byte[] key = new byte[(int) INT.get(segment, at + KEY_LENGTH_AT) & KEY_LENGTH_MASK];
+        byte[] key = new byte[(short) SHORT.get(segment, at + KEY_LENGTH_AT)];
         segment.get(at + HEADER_BYTES, key);
         return key;
     }

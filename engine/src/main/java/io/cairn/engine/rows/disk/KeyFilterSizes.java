@@ -57,11 +57,11 @@ record KeyFilterSizes(long minBytes, long maxBytes) {
         return Math.min(MAX_BLOCKS, bytes / BloomBits.BLOCK_BYTES) * BloomBits.BLOCK_BYTES;
     }
 
-    /** Whether a filter is full and a new one would be clearly better, or whether it is far too large. */
+    /** Whether a filter is full and a new one would be clearly better, or whether half of its size would do. */
     boolean isRebuildDue(long bytes, long entries, long keys) {
         boolean isFull = entries * FULL_BITS > bytes * Byte.SIZE;
         boolean improves = bytesFor(keys) >= bytes + bytes / 4 || keys <= entries / 3 * 2;
-        return fits(keys) && ((isFull && improves) || bytesFor(keys) <= bytes / 4);
+        return fits(keys) && ((isFull && improves) || bytesFor(keys) <= bytes / 2);
     }
 
     static boolean isSaturated(long bytes, long entries) {

@@ -178,6 +178,18 @@ class RowCacheTest {
     }
 
     @Test
+    void keysAndRowsAroundTheLargestRecordAreCachedWholeOrNotAtAll() {
+        for (int length = RowLog.RECORD_MAX - 40; length <= RowLog.RECORD_MAX + 1; length++) {
+            String text = "x".repeat(length);
+            boolean fits = RowLog.recordBytes(bytes("a"), bytes(text)) <= RowLog.RECORD_MAX;
+            put(1, "a", text);
+            assertArrayEquals(fits ? bytes(text) : RowCache.MISS, raw(1, "a"));
+            put(1, text, "a");
+            assertArrayEquals(fits ? bytes("a") : RowCache.MISS, raw(1, text));
+        }
+    }
+
+    @Test
     void evictsARowThatHasBecomeTooLarge() {
         put(1, "a", "row");
         write(cache, 1, bytes("a"), new byte[RowLog.RECORD_MAX]);

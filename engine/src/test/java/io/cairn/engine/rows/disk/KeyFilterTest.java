@@ -215,5 +215,6 @@ class KeyFilterTest {
             assertFalse(KeyFilterSizes.isSaturated(sizes.bytesFor(keys), keys + keys / 4));
         }
         assertTrue(sizes.isRebuildDue(70 << 20, 80_000_000, 48_000_000), "deleted keys fill the largest filter");
+        assertTrue(sizes.isRebuildDue(16_000_000, 1_600_000, 1_600_000), "it was built with a larger memory budget");
     }
 }
