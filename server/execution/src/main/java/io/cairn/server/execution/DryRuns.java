@@ -40,7 +40,11 @@ final class DryRuns {
         if (handler == null || !accessesOnlyKeys(entry) || Call.heapBytes(args) > MAX_ARGUMENT_BYTES) {
             return null;
         }
-        int serialReads = args.length <= FEW_ARGUMENTS ? DryRun.ALL : entry.onlyKey() > 0 ? 1 : 0;
+        // The arguments of a read of one stream are a range and options, and name no further rows.
+        boolean readsStream = entry.is(Flag.READONLY)
+                && entry.onlyKey() > 0
+                && entry.command().group().equals("stream");
+        int serialReads = args.length <= FEW_ARGUMENTS || readsStream ? DryRun.ALL : entry.onlyKey() > 0 ? 1 : 0;
         return new DryRun(serialReads, batch -> handler.run(new Call(batch, db, args, null)));
     }
 

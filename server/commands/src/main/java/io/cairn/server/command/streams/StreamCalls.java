@@ -119,6 +119,14 @@ final class StreamCalls {
     static List<Reply> entries(
             Call call, StoredStream stream, StreamId start, StreamId end, boolean reverse, long count) {
         Parts entries = call.parts(0);
+        // The usual request for the newest entry needs no cursor, which is slowest in reverse.
+        StreamId last = stream.lastId();
+        Packed newest =
+                reverse && count == 1 && !last.isBefore(start) && !last.isAfter(end) ? stream.words(last) : null;
+        if (newest != null) {
+            entries.add(entry(last, newest));
+            return entries.list();
+        }
         try (EntryCursor cursor = stream.range(start, end, reverse)) {
             while ((count <= 0 || entries.size() < count) && cursor.next()) {
                 entries.add(entry(cursor.id(), cursor.words()));
