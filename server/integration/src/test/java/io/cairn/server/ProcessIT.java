@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.server.JavaCommand;
@@ -119,7 +119,7 @@ final class ProcessIT {
     }
 
     private static List<Object> functionsAndTimes(int port) throws IOException {
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             return List.of(
                     client.call("FUNCTION", "LIST", "WITHCODE"),
                     client.call("HPEXPIRETIME", "h", "FIELDS", "2", "f", "g"),

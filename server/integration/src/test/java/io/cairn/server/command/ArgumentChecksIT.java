@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
@@ -65,7 +65,7 @@ final class ArgumentChecksIT {
     void clientsGetTheErrorsOfRedis() throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory("--stream-node-max-entries", "1");
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             Differential differential = new Differential(client, peer, 0);
             for (List<String> lines :
                     List.of(DATA, REFUSED_SINCE_7_0, OTHERS.lines().toList())) {
@@ -79,7 +79,7 @@ final class ArgumentChecksIT {
     void appliesCommandsThatAnOlderPrimaryAccepted() throws IOException {
         try (Peer primary = Peer.startInstalled();
                 RunningServer server = RunningServer.start("--replicaof", "127.0.0.1 " + primary.port());
-                RespClient replica = new RespClient(server.port())) {
+                RemoteSubject replica = new RemoteSubject(server.port())) {
             await("the link is up", () -> replica.info("replication").contains("master_link_status:up"));
             DATA.forEach(line -> primary.call(line.split(" ")));
             REFUSED_SINCE_7_0.forEach(line -> primary.call(line.split(" ")));

@@ -3,7 +3,7 @@ package io.cairn.server.command;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.peer.PeerProgram;
 import io.cairn.testing.peer.PeerServer;
@@ -77,7 +77,7 @@ final class CommandTableIT {
 
     private static Map<String, String> ours() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             return describe(items(client.call("COMMAND")), new TreeMap<>());
         }
     }
@@ -90,7 +90,7 @@ final class CommandTableIT {
 
     private Map<String, String> describedByRedis88() throws IOException {
         try (RedisProcess redis = RedisProcess.start(new PeerProgram("redis-8.8").path(), directory);
-                RespClient client = new RespClient(redis.port())) {
+                RemoteSubject client = new RemoteSubject(redis.port())) {
             return describe(items(client.call("COMMAND")), new TreeMap<>());
         }
     }
@@ -160,7 +160,7 @@ final class CommandTableIT {
     void documentsArgumentsAsRealServersDo() throws IOException {
         Map<String, String> mine = new TreeMap<>();
         try (RunningServer server = RunningServer.inMemory();
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             documented(items(client.call("COMMAND", "DOCS")), mine);
         }
         Map<String, String> theirs = new TreeMap<>();
@@ -187,7 +187,7 @@ final class CommandTableIT {
     void hasWhatNewerServersDocument() throws IOException {
         Map<String, Set<String>> mine = new TreeMap<>();
         try (RunningServer server = RunningServer.inMemory();
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             words(items(client.call("COMMAND", "DOCS")), mine);
         }
         Set<String> missing = new TreeSet<>();
@@ -233,9 +233,9 @@ final class CommandTableIT {
     void findsKeysAsARealServerDoes(long seed) throws IOException {
         Random random = new Random(seed);
         try (RunningServer server = RunningServer.inMemory();
-                RespClient client = new RespClient(server.port());
+                RemoteSubject client = new RemoteSubject(server.port());
                 RedisProcess process = RedisProcess.start(PeerServer.REDIS_8_6.program(), directory);
-                RespClient peer = new RespClient(process.port())) {
+                RemoteSubject peer = new RemoteSubject(process.port())) {
             Map<String, String> known = new TreeMap<>();
             describe(items(client.call("COMMAND")), known);
             Map<String, List<?>> arguments = new TreeMap<>();
@@ -298,7 +298,7 @@ final class CommandTableIT {
 
     private List<?> docs(PeerServer peer) throws IOException {
         try (RedisProcess process = RedisProcess.start(peer.program(), directory);
-                RespClient client = new RespClient(process.port())) {
+                RemoteSubject client = new RemoteSubject(process.port())) {
             return items(client.call("COMMAND", "DOCS"));
         }
     }

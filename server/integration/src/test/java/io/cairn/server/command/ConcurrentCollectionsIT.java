@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -78,7 +78,7 @@ final class ConcurrentCollectionsIT {
 
     /** Wants the keys of all, several at a time. */
     private static Void readAll(RunningServer server, Random random, AtomicBoolean over) throws IOException {
-        try (RespClient client = new RespClient(server.port())) {
+        try (RemoteSubject client = new RemoteSubject(server.port())) {
             while (!over.get()) {
                 List<String[]> commands = new ArrayList<>();
                 for (int i = random.nextInt(20); i >= 0; i--) {
@@ -104,15 +104,15 @@ final class ConcurrentCollectionsIT {
         private static final int KEYS = 3;
         private static final int HISTORY = 60;
 
-        private final RespClient ours;
-        private final RespClient theirs;
+        private final RemoteSubject ours;
+        private final RemoteSubject theirs;
         private final String name;
         private final Random random;
         private final List<String> history = new ArrayList<>();
 
         Player(int port, int peer, String name, Random random) throws IOException {
-            this.ours = new RespClient(port);
-            this.theirs = new RespClient(peer);
+            this.ours = new RemoteSubject(port);
+            this.theirs = new RemoteSubject(peer);
             this.name = name;
             this.random = random;
         }

@@ -3,7 +3,7 @@ package io.cairn.server.command;
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Families;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
 import io.cairn.testing.server.RunningServer;
@@ -31,7 +31,7 @@ final class FamiliesIT {
 
     private static void compare(long seed, RunningServer ours) throws IOException {
         try (Peer peer = Peer.start();
-                RespClient client = new RespClient(ours.port())) {
+                RemoteSubject client = new RemoteSubject(ours.port())) {
             Differential differential = new Differential(client, peer, seed);
             for (int round = 0; round < ROUNDS; round++) {
                 differential.run(COMMANDS, Families.generators());

@@ -2,7 +2,7 @@ package io.cairn.server.command;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -40,7 +40,7 @@ final class LargeAlgebraIT {
         return members;
     }
 
-    private static void fill(RespClient client, int number, Map<String, Integer> members) throws IOException {
+    private static void fill(RemoteSubject client, int number, Map<String, Integer> members) throws IOException {
         List<String> names = new ArrayList<>(members.keySet());
         for (int from = 0; from < names.size(); from += ADDED_AT_ONCE) {
             List<String> set = new ArrayList<>(List.of("SADD", "s" + number));
@@ -75,7 +75,8 @@ final class LargeAlgebraIT {
         return ((List<?>) reply).stream().map(Object::toString).collect(Collectors.joining(" "));
     }
 
-    private static void compare(RespClient client, String command, Map<String, Integer> expected) throws IOException {
+    private static void compare(RemoteSubject client, String command, Map<String, Integer> expected)
+            throws IOException {
         assertEquals(sorted(expected), sorted(client.call("S" + command, "s0", "s1", "s2")), command);
         client.call("S" + command + "STORE", "stored", "s0", "s1", "s2");
         assertEquals(sorted(expected), sorted(client.call("SMEMBERS", "stored")), command);
@@ -90,7 +91,7 @@ final class LargeAlgebraIT {
     void setOperationsMatchTheModel(long seed) throws Exception {
         Random random = new Random(seed);
         try (RunningServer server = RunningServer.start();
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             List<Map<String, Integer>> sets = new ArrayList<>();
             for (int i = 0; i < SETS; i++) {
                 sets.add(drawn(random));

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.server.differential.Subject;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.server.RunningServer;
@@ -84,7 +84,7 @@ final class OriginalTextsIT {
         }
         Set<Sentence> ours = new HashSet<>();
         try (RunningServer server = RunningServer.clusterNode("--enable-debug-command", "yes");
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             collect(client, (List<?>) client.call("COMMAND", "DOCS"), ours);
         }
         assertTrue(ours.size() > 500 && theirs.size() > 500, ours.size() + " and " + theirs.size() + " sentences");

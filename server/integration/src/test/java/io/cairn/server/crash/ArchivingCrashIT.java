@@ -5,12 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.server.backup.tool.ToolRun;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -23,6 +26,9 @@ final class ArchivingCrashIT {
     private static final int AT_ONCE = 50;
     private static final String VALUE = "0123456789".repeat(20);
 
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
     @TempDir
     Path path;
 
@@ -34,11 +40,11 @@ final class ArchivingCrashIT {
     @Seeded(runs = 1, longRuns = 30)
     void leavesNoGap(long seed) throws Exception {
         Random random = new Random(seed);
-        Archived archived = new Archived(path);
+        Archived archived = new Archived(testbed, path);
         String[] directives = {"--wal-segment-bytes", "50000", "--backup-interval", "0", "--backup-keep", "0"};
         int keys = 0;
         for (int life = 0; life < LIVES; life++) {
-            try (ServerChild server = archived.start(directives);
+            try (Node server = archived.start(directives);
                     RespClient client = server.connect();
                     RespClient operator = server.connect()) {
                 Await.await("a base", () -> !figure(client, "backup_last_time").equals("0"));
@@ -49,7 +55,7 @@ final class ArchivingCrashIT {
                 server.kill();
             }
         }
-        try (ServerChild server = archived.start(directives);
+        try (Node server = archived.start(directives);
                 RespClient client = server.connect()) {
             Await.await(
                     "all is archived", () -> figure(client, "archive_lag_bytes").equals("0"));
@@ -93,7 +99,7 @@ final class ArchivingCrashIT {
         words[2] = path.resolve(name);
         System.arraycopy(target, 0, words, 3, target.length);
         ToolRun.succeed(words);
-        try (ServerChild server = archived.startPlain(name);
+        try (Node server = archived.startPlain(name);
                 RespClient client = server.connect()) {
             assertEquals((long) keys, client.call("DBSIZE"));
         }

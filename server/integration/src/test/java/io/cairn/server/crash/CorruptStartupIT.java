@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RawClient;
@@ -21,6 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -28,6 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
  * modifies nothing.
  */
 class CorruptStartupIT {
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
     @TempDir
     Path path;
 
@@ -43,7 +49,7 @@ class CorruptStartupIT {
     @BeforeEach
     void fill() throws Exception {
         data = path.resolve("data");
-        try (ServerChild server = start();
+        try (Node server = start();
                 RespClient client = server.connect()) {
             byte[] value = new byte[1000];
             Arrays.fill(value, (byte) 'v');
@@ -54,10 +60,10 @@ class CorruptStartupIT {
         }
     }
 
-    private ServerChild start(String... directives) throws IOException {
+    private Node start(String... directives) throws IOException {
         List<String> all = new ArrayList<>(CrashedState.DIRECTIVES);
         all.addAll(List.of(directives));
-        return ServerChild.start(data, path.resolve("log"), null, 0, all);
+        return testbed.startOn(data, all);
     }
 
     private Path generation() {
@@ -92,12 +98,11 @@ class CorruptStartupIT {
         Directories.delete(data);
         LiveDirectory.copy(whole, data);
         damage.run();
-        Files.deleteIfExists(path.resolve("log"));
         Map<String, Integer> before = Directories.fingerprint(data);
-        try (ServerChild server = start()) {
-            assertFalse(server.listened(), what + ": it started");
-            assertEquals(1, server.awaitEnd(), what + ": status\n" + server.messages());
-            String messages = server.messages();
+        try (Node server = start()) {
+            assertFalse(server.hasStarted(), what + ": it started");
+            assertEquals(1, server.awaitExit(), what + ": status\n" + server.log());
+            String messages = server.log();
             assertTrue(messages.contains(says), what + ": expected \"" + says + "\" in\n" + messages);
         }
         assertEquals(before, Directories.fingerprint(data), what + ": files changed");
@@ -117,20 +122,20 @@ class CorruptStartupIT {
     /** Somebody deletes old files called *.log. */
     @Test
     void startsWithoutSegmentsThatOnlyReplicasNeed() throws Exception {
-        try (ServerChild server = start();
+        try (Node server = start();
                 RespClient client = server.connect()) {
             client.send("SHUTDOWN");
             client.flush();
-            assertEquals(0, server.awaitEnd(), server.messages());
+            assertEquals(0, server.awaitExit(), server.log());
         }
         List<Path> segments = files("wal", ".log");
         Files.delete(segments.get(0));
         Files.delete(segments.get(1));
         String start = segments.get(2).getFileName().toString().replaceAll("^0+|\\.log$", "");
-        try (ServerChild server = start();
+        try (Node server = start();
                 RespClient client = server.connect()) {
-            assertEquals(400L, client.succeed("DBSIZE"), server.messages());
-            Await.awaitText("missing_from=0 missing_to=" + start, server::messages);
+            assertEquals(400L, client.succeed("DBSIZE"), server.log());
+            Await.awaitText("missing_from=0 missing_to=" + start, server::log);
             String info = new String((byte[]) client.succeed("INFO", "replication"), StandardCharsets.US_ASCII);
             long first = Long.parseLong(start) + 1;
             assertTrue(info.contains("repl_backlog_first_byte_offset:" + first + "\r\n"), info);
@@ -141,7 +146,7 @@ class CorruptStartupIT {
         }
     }
 
-    private static String psync(ServerChild server, String id, long offset) throws IOException {
+    private static String psync(Node server, String id, long offset) throws IOException {
         try (RawClient replica = new RawClient(server.port())) {
             return replica.psync(id, offset);
         }
@@ -154,13 +159,13 @@ class CorruptStartupIT {
         refuses("junk role", "CURRENT", () -> Files.writeString(current, "cairn 1 gen-000001 king\n"));
         refuses("missing", "CURRENT", () -> Files.delete(current));
         refuses("no text", "CURRENT", () -> Files.write(current, new byte[] {(byte) 0xe3, 'a', 'i', 'r', 'n', 0}));
-        try (ServerChild refused = start()) {
-            assertEquals(1, refused.awaitEnd());
-            Matcher advice = Pattern.compile("write the line \"([^\"]*)\"").matcher(refused.messages());
-            assertTrue(advice.find(), refused.messages());
+        try (Node refused = start()) {
+            assertEquals(1, refused.awaitExit());
+            Matcher advice = Pattern.compile("write the line \"([^\"]*)\"").matcher(refused.log());
+            assertTrue(advice.find(), refused.log());
             Files.writeString(current, advice.group(1) + "\n");
         }
-        try (ServerChild server = start();
+        try (Node server = start();
                 RespClient client = server.connect()) {
             assertEquals(400L, client.succeed("DBSIZE"), "the advice works");
             server.kill();
@@ -195,7 +200,7 @@ class CorruptStartupIT {
     @Test
     void refusesTheWalOfAnotherNode() throws Exception {
         Path other = path.resolve("other");
-        try (ServerChild server = ServerChild.start(other, path.resolve("log"), null, 0, CrashedState.DIRECTIVES);
+        try (Node server = testbed.startOn(other, CrashedState.DIRECTIVES);
                 RespClient client = server.connect()) {
             for (int i = 0; i < 400; i++) {
                 client.succeed("SET", "key" + i, "another value ".repeat(80));
@@ -211,11 +216,11 @@ class CorruptStartupIT {
 
     @Test
     void refusesADirectoryThatIsInUse() throws Exception {
-        try (ServerChild running = start()) {
-            try (ServerChild second = start()) {
-                assertFalse(second.listened());
-                assertEquals(1, second.awaitEnd());
-                assertTrue(second.messages().contains("in use by a running instance"), second.messages());
+        try (Node running = start()) {
+            try (Node second = start()) {
+                assertFalse(second.hasStarted());
+                assertEquals(1, second.awaitExit());
+                assertTrue(second.log().contains("in use by a running instance"), second.log());
             }
             try (RespClient client = running.connect()) {
                 assertEquals(400L, client.succeed("DBSIZE"));
@@ -228,7 +233,7 @@ class CorruptStartupIT {
         Path dumps = path.resolve("dumps");
         Files.createDirectories(dumps);
         Path dump = dumps.resolve("dump.rdb");
-        try (ServerChild server = start("--dbfilename", "saved.rdb");
+        try (Node server = start("--dbfilename", "saved.rdb");
                 RespClient client = server.connect()) {
             client.succeed("SAVE");
             Files.copy(data.resolve("saved.rdb"), dump);
@@ -237,21 +242,21 @@ class CorruptStartupIT {
         byte[] good = Files.readAllBytes(dump);
         flip(dump, good.length / 2);
         for (int attempt = 0; attempt < 2; attempt++) {
-            try (ServerChild server = ServerChild.start(dumps, path.resolve("log2"), null, 0, List.of())) {
-                assertFalse(server.listened(), "attempt " + attempt);
-                assertEquals(1, server.awaitEnd());
-                assertTrue(server.messages().contains("dump.rdb"), server.messages());
+            try (Node server = testbed.startOn(dumps, List.of())) {
+                assertFalse(server.hasStarted(), "attempt " + attempt);
+                assertEquals(1, server.awaitExit());
+                assertTrue(server.log().contains("dump.rdb"), server.log());
             }
         }
         byte[] strange = Arrays.copyOf("REDIS0009\u000f".getBytes(StandardCharsets.ISO_8859_1), 40);
         Files.write(dump, strange);
-        try (ServerChild server = ServerChild.start(dumps, path.resolve("log3"), null, 0, List.of())) {
-            assertFalse(server.listened());
-            assertEquals(1, server.awaitEnd());
-            assertTrue(server.messages().contains("stream"), server.messages());
+        try (Node server = testbed.startOn(dumps, List.of())) {
+            assertFalse(server.hasStarted());
+            assertEquals(1, server.awaitExit());
+            assertTrue(server.log().contains("stream"), server.log());
         }
         Files.write(dump, good);
-        try (ServerChild server = ServerChild.start(dumps, path.resolve("log2"), null, 0, List.of());
+        try (Node server = testbed.startOn(dumps, List.of());
                 RespClient client = server.connect()) {
             assertEquals(400L, client.succeed("DBSIZE"), "the mended dump is imported");
             server.kill();

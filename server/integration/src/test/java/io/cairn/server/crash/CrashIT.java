@@ -6,6 +6,10 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
+import io.cairn.testing.nodes.CrashingServer;
+import io.cairn.testing.nodes.CrashingServer.Way;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,6 +17,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +38,9 @@ class CrashIT {
             Step.AFTER_PUBLISH,
             Step.BEFORE_FLUSH,
             Step.AFTER_FLUSH);
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     @TempDir
     Path path;
@@ -56,7 +64,6 @@ class CrashIT {
     private void lives(long seed, boolean memory, String appendfsync) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         Path data = path.resolve("data");
-        Path log = path.resolve("log");
         List<String> directives = new ArrayList<>(CrashedState.DIRECTIVES);
         directives.addAll(List.of("--appendfsync", appendfsync, "--engine", memory ? "memory" : "rocksdb"));
         List<Writer> writers = new ArrayList<>();
@@ -72,12 +79,13 @@ class CrashIT {
             // A row cache that is too small to be warmed makes PEXPIREAT and PERSIST write only the heads of long rows.
             List<String> ofLife = new ArrayList<>(directives);
             ofLife.addAll(life % 2 == 0 ? List.of() : List.of("--rocksdb-row-cache-bytes", "1"));
-            try (ServerChild child = ServerChild.start(data, log, step, passage, ofLife)) {
-                if (child.listened()) {
+            try (Node child = testbed.addOn(data, CrashingServer.at(step, passage, Way.HALT), ofLife)
+                    .startOrExit()) {
+                if (child.hasStarted()) {
                     loadAndKill(child, writers, step == null ? pauseMillis : 1000);
                 }
-                int status = child.awaitEnd();
-                assertTrue(status == CrashChild.HALTED || status == 137, "status " + status + "\n" + child.messages());
+                int status = child.awaitExit();
+                assertTrue(status == CrashingServer.HALTED || status == 137, "status " + status + "\n" + child.log());
                 DirectoryHealth.require(data);
                 Path copy = path.resolve("copy");
                 LiveDirectory.copy(data, copy);
@@ -111,7 +119,7 @@ class CrashIT {
         };
     }
 
-    private static void loadAndKill(ServerChild child, List<Writer> writers, long killAfterMillis) throws Exception {
+    private static void loadAndKill(Node child, List<Writer> writers, long killAfterMillis) throws Exception {
         List<Thread> threads = new ArrayList<>();
         for (Writer writer : writers) {
             Thread thread = new Thread(() -> writer.write(child.port()), "writer");
@@ -119,7 +127,7 @@ class CrashIT {
             threads.add(thread);
         }
         try {
-            if (!child.endsWithin(killAfterMillis)) {
+            if (!child.exitsWithin(killAfterMillis)) {
                 child.kill();
             }
         } finally {

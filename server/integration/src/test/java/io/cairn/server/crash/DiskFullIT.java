@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.SmallDisk;
@@ -17,11 +19,15 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that a server with a full disk refuses writes, still serves reads, and loses no acknowledged write. */
 class DiskFullIT {
     private static final int VALUE_BYTES = 20_000;
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     @TempDir
     Path path;
@@ -38,8 +44,7 @@ class DiskFullIT {
 
     @Test
     void writesStopAtTheWatermarkAndResumeAutomatically() throws Exception {
-        try (ServerChild server =
-                        ServerChild.start(path.resolve("data"), path.resolve("log"), null, 0, CrashedState.DIRECTIVES);
+        try (Node server = testbed.startOn(path.resolve("data"), CrashedState.DIRECTIVES);
                 RespClient client = server.connect()) {
             client.succeed("SET", "key", "value");
             client.succeed("CONFIG", "SET", "min-free-disk-bytes", "1125899906842624");
@@ -62,8 +67,7 @@ class DiskFullIT {
     /** Or a full disk would stay full. */
     @Test
     void deletionsAreAcceptedOnANearlyFullDisk() throws Exception {
-        try (ServerChild server =
-                        ServerChild.start(path.resolve("data"), path.resolve("log"), null, 0, CrashedState.DIRECTIVES);
+        try (Node server = testbed.startOn(path.resolve("data"), CrashedState.DIRECTIVES);
                 RespClient client = server.connect()) {
             client.succeed("RPUSH", "list", "a", "b", "c");
             client.succeed("MSET", "a", "1", "b", "1", "c", "1", "d", "1");
@@ -86,10 +90,8 @@ class DiskFullIT {
 
     @Test
     void replicaAcceptsNoSnapshotOnANearlyFullDisk() throws Exception {
-        try (ServerChild primary = ServerChild.start(
-                        path.resolve("primary"), path.resolve("log1"), null, 0, CrashedState.DIRECTIVES);
-                ServerChild replica = ServerChild.start(
-                        path.resolve("data"), path.resolve("log2"), null, 0, CrashedState.DIRECTIVES);
+        try (Node primary = testbed.startOn(path.resolve("primary"), CrashedState.DIRECTIVES);
+                Node replica = testbed.startOn(path.resolve("data"), CrashedState.DIRECTIVES);
                 RespClient there = primary.connect();
                 RespClient here = replica.connect()) {
             there.succeed("SET", "key", "value");
@@ -110,8 +112,7 @@ class DiskFullIT {
         onSmallDisk("100m", disk -> {
             try (RedisProcess primary = RedisProcess.start(path);
                     RespClient there = primary.client();
-                    ServerChild replica = ServerChild.start(
-                            disk.root().resolve("data"), path.resolve("log"), null, 0, CrashedState.DIRECTIVES);
+                    Node replica = testbed.startOn(disk.root().resolve("data"), CrashedState.DIRECTIVES);
                     RespClient here = replica.connect()) {
                 here.succeed("CONFIG", "SET", "min-free-disk-bytes", "0");
                 here.succeed("SET", "old", "value");
@@ -145,11 +146,8 @@ class DiskFullIT {
     @Test
     void deletionsFreeSpaceForWrites() throws Exception {
         onSmallDisk("160m", disk -> {
-            try (ServerChild server = ServerChild.start(
+            try (Node server = testbed.startOn(
                             disk.root().resolve("data"),
-                            path.resolve("log"),
-                            null,
-                            0,
                             List.of(
                                     "--min-free-disk-bytes",
                                     "40mb",
@@ -199,7 +197,7 @@ class DiskFullIT {
         Path data = disk.root().resolve("data");
         List<String> directives = new ArrayList<>(CrashedState.DIRECTIVES);
         List<Integer> acknowledged = new ArrayList<>();
-        try (ServerChild server = ServerChild.start(data, path.resolve("log"), null, 0, directives);
+        try (Node server = testbed.startOn(data, directives);
                 RespClient client = server.connect()) {
             int refused = 0;
             for (int i = 0; refused < 20; i++) {
@@ -217,12 +215,12 @@ class DiskFullIT {
             client.call("SAVE");
             client.call("BGSAVE");
             awaitInfo(client, "rdb_bgsave_in_progress:0"); // there may be room for it
-            assertFalse(server.messages().contains("\tat "), server.messages());
+            assertFalse(server.log().contains("\tat "), server.log());
             server.kill();
         }
         // More room is what an operator would give it.
         disk.resize("96m");
-        try (ServerChild server = ServerChild.start(data, path.resolve("log"), null, 0, directives);
+        try (Node server = testbed.startOn(data, directives);
                 RespClient client = server.connect()) {
             for (int i : acknowledged) {
                 assertEquals(value(i), client.text("GET", "key" + i), "after the restart");

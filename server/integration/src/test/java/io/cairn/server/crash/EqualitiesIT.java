@@ -6,11 +6,13 @@ import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Families;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.server.differential.Scripted;
 import io.cairn.server.differential.Subject;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -37,6 +40,9 @@ final class EqualitiesIT {
             "6",
             "--list-max-listpack-size",
             "5");
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     @TempDir
     Path path;
@@ -62,14 +68,14 @@ final class EqualitiesIT {
         List<String> directives = new ArrayList<>(thresholds);
         directives.addAll(List.of("--stream-node-max-entries", "1"));
         directives.addAll(List.of("--repl-ping-replica-period", "3600"));
-        ServerChild primary = start("primary", directives);
+        Node primary = start("primary", directives);
         try (Peer peer = Peer.start(thresholds.toArray(String[]::new));
                 Peer real = Peer.startInstalled(thresholds.toArray(String[]::new));
-                ServerChild replica = start("replica", directives);
-                RespClient replicated = new RespClient(replica.port())) {
+                Node replica = start("replica", directives);
+                RemoteSubject replicated = new RemoteSubject(replica.port())) {
             follow(primary, real, replicated);
             for (int round = 0; round < ROUNDS; round++) {
-                try (RespClient client = new RespClient(primary.port())) {
+                try (RemoteSubject client = new RemoteSubject(primary.port())) {
                     Differential differential = new Differential(client, peer, random.nextLong());
                     sameAsARealServer(differential, round % 2 == 0 ? 2 : 3);
                     long scripts = random.nextLong();
@@ -82,7 +88,7 @@ final class EqualitiesIT {
                 primary.kill();
                 primary = start("primary", directives);
                 follow(primary, real, replicated);
-                try (RespClient client = new RespClient(primary.port())) {
+                try (RemoteSubject client = new RemoteSubject(primary.port())) {
                     sameOnReplicas(new Differential(client, peer, seed), client, real, replicated);
                 }
             }
@@ -109,13 +115,13 @@ final class EqualitiesIT {
         }
     }
 
-    private static void follow(ServerChild primary, Subject... replicas) {
+    private static void follow(Node primary, Subject... replicas) {
         for (Subject replica : replicas) {
             replica.call("REPLICAOF", "127.0.0.1", Integer.toString(primary.port()));
         }
     }
 
-    private ServerChild start(String name, List<String> directives) throws IOException {
-        return ServerChild.start(path.resolve(name), path.resolve(name + ".log"), null, 0, directives);
+    private Node start(String name, List<String> directives) throws IOException {
+        return testbed.startOn(path.resolve(name), directives);
     }
 }

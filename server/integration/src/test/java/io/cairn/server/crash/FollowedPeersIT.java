@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.cairn.server.backup.tool.ToolRun;
 import io.cairn.server.cli.Cairn;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.PeerServer;
@@ -17,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -26,6 +29,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class FollowedPeersIT {
     private static final boolean IS_LONG = Boolean.getBoolean("cairn.long"); // then each run writes for minutes
     private static final int COMMANDS = IS_LONG ? 100_000 : 1500;
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     @TempDir
     Path path;
@@ -49,7 +55,7 @@ final class FollowedPeersIT {
 
     private static void awaitServer(int port) throws IOException {
         Await.await("a server that answers", () -> {
-            try (RespClient client = new RespClient(port)) {
+            try (RemoteSubject client = new RemoteSubject(port)) {
                 return client.call("PING").toString().equals("+PONG");
             } catch (IOException | UncheckedIOException e) {
                 return false;
@@ -67,11 +73,11 @@ final class FollowedPeersIT {
 
     private void follow(PeerServer server, String format, long seed) throws Exception {
         RandomLoad load = new RandomLoad(seed);
-        Archived archived = new Archived(path);
+        Archived archived = new Archived(testbed, path);
         Keys before;
         boolean fieldsExpire;
         try (RedisProcess peer = RedisProcess.start(server.program(), Files.createDirectory(path.resolve("peer")));
-                RespClient theirs = new RespClient(peer.port())) {
+                RemoteSubject theirs = new RemoteSubject(peer.port())) {
             load.run(theirs, COMMANDS);
             int port = FreePort.find();
             Process ours = new ProcessBuilder(JavaCommand.of(
@@ -94,7 +100,7 @@ final class FollowedPeersIT {
                     .redirectOutput(path.resolve("follower.log").toFile())
                     .start();
             awaitServer(port);
-            try (RespClient replica = new RespClient(port)) {
+            try (RemoteSubject replica = new RemoteSubject(port)) {
                 Await.awaitInSync(() -> theirs.info("replication"), () -> replica.info("replication"));
                 Archived.awaitBase(replica);
                 load.run(theirs, COMMANDS);
@@ -113,12 +119,12 @@ final class FollowedPeersIT {
         Path again = Files.createDirectory(path.resolve("again"));
         Path configuration = Files.writeString(path.resolve("dump.conf"), "dump-format " + format + "\n");
         ToolRun.succeed("export", restored, "--dump", again.resolve("dump.rdb"), "--config", configuration);
-        try (ServerChild ours = archived.startPlain("restored");
-                RespClient client = new RespClient(ours.port())) {
+        try (Node ours = archived.startPlain("restored");
+                RemoteSubject client = new RemoteSubject(ours.port())) {
             assertSameKeys(before, Keys.of(client, fieldsExpire).lasting(), load);
         }
         try (RedisProcess peer = RedisProcess.start(server.program(), again);
-                RespClient client = new RespClient(peer.port())) {
+                RemoteSubject client = new RemoteSubject(peer.port())) {
             assertSameKeys(before, Keys.of(client, fieldsExpire).lasting(), load);
         }
     }

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.peer.RespClient;
@@ -15,17 +17,21 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the choice between partial and full resync after servers restart, change roles or are copied. */
 class HistoriesIT {
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
     @TempDir
     Path path;
 
-    private ServerChild start(String name) throws IOException {
+    private Node start(String name) throws IOException {
         List<String> directives = new ArrayList<>(CrashedState.DIRECTIVES);
         directives.addAll(List.of("--repl-ping-replica-period", "3600")); // nothing is written but what the test writes
-        return ServerChild.start(path.resolve(name), path.resolve("log"), null, 0, directives);
+        return testbed.startOn(path.resolve(name), directives);
     }
 
     private RedisProcess startRedis() throws IOException {
@@ -53,15 +59,15 @@ class HistoriesIT {
     /** Both have written as many bytes since, so offsets tell nothing. */
     @Test
     void divergedCopiesAreNotTreatedAsOneHistory() throws Exception {
-        try (ServerChild origin = start("one");
+        try (Node origin = start("one");
                 RespClient client = origin.connect()) {
             client.succeed("SET", "key", "of both");
             origin.terminate();
         }
         LiveDirectory.copy(path.resolve("one"), path.resolve("other"));
-        try (ServerChild one = start("one");
+        try (Node one = start("one");
                 RespClient ofOne = one.connect();
-                ServerChild other = start("other");
+                Node other = start("other");
                 RespClient ofOther = other.connect()) {
             ofOne.succeed("SET", "key", "of one ");
             ofOther.succeed("SET", "key", "of two ");
@@ -89,7 +95,7 @@ class HistoriesIT {
     void realReplicaResumesAfterSeveralRestartsOfItsPrimary() throws Exception {
         try (RedisProcess redis = startRedis();
                 RespClient replica = redis.client()) {
-            try (ServerChild primary = start("data");
+            try (Node primary = start("data");
                     RespClient client = primary.connect()) {
                 client.succeed("SET", "key", "0");
                 follow(replica, primary.port());
@@ -98,7 +104,7 @@ class HistoriesIT {
             }
             String former = "";
             for (int i = 1; i <= 3; i++) {
-                try (ServerChild primary = start("data");
+                try (Node primary = start("data");
                         RespClient client = primary.connect()) {
                     assertTrue(former.isEmpty() || former.equals(field(client, "master_replid2")));
                     former = field(client, "master_replid");
@@ -106,7 +112,7 @@ class HistoriesIT {
                     primary.kill();
                 }
             }
-            try (ServerChild primary = start("data");
+            try (Node primary = start("data");
                     RespClient client = primary.connect()) {
                 follow(replica, primary.port());
                 awaitInSync(client, replica);
@@ -122,7 +128,7 @@ class HistoriesIT {
         try (RedisProcess redis = startRedis();
                 RespClient primary = redis.client()) {
             primary.succeed("SET", "key", "0");
-            try (ServerChild node = start("data");
+            try (Node node = start("data");
                     RespClient client = node.connect()) {
                 follow(client, redis.port());
                 awaitInSync(primary, client);
@@ -131,7 +137,7 @@ class HistoriesIT {
             }
             start("data").terminate();
             primary.succeed("SET", "key", "1");
-            try (ServerChild node = start("data");
+            try (Node node = start("data");
                     RespClient client = node.connect()) {
                 follow(client, redis.port());
                 awaitInSync(primary, client);
@@ -146,7 +152,7 @@ class HistoriesIT {
     void formerPrimaryResumesAsReplicaOfItsRealSuccessor() throws Exception {
         try (RedisProcess redis = startRedis();
                 RespClient other = redis.client()) {
-            try (ServerChild primary = start("data");
+            try (Node primary = start("data");
                     RespClient client = primary.connect()) {
                 client.succeed("SET", "key", "0");
                 follow(other, primary.port());
@@ -158,7 +164,7 @@ class HistoriesIT {
             other.succeed("REPLICAOF", "NO", "ONE");
             other.succeed("SET", "key", "2");
             start("data").kill();
-            try (ServerChild back = start("data");
+            try (Node back = start("data");
                     RespClient client = back.connect()) {
                 follow(client, redis.port());
                 awaitInSync(other, client);

@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.server.backup.tool.ToolRun;
+import io.cairn.server.differential.RemoteSubject;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.HaltingTool;
@@ -15,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +29,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 final class InterruptedRestoreIT {
     private static final int COUNTS = 5_000;
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     @TempDir
     Path path;
@@ -37,11 +44,10 @@ final class InterruptedRestoreIT {
     @ParameterizedTest
     @ValueSource(strings = {"--expired=as_it_was", "--as-replica"})
     void isCompletedByTheNextRun(String mode) throws Exception {
-        Archived archived = new Archived(path);
-        try (ServerChild server = archived.start("--backup-interval", "0");
+        Archived archived = new Archived(testbed, path);
+        try (Node server = archived.start("--backup-interval", "0");
                 RespClient client = server.connect();
-                io.cairn.server.differential.RespClient figures =
-                        new io.cairn.server.differential.RespClient(server.port())) {
+                RemoteSubject figures = new RemoteSubject(server.port())) {
             Archived.awaitBase(figures);
             for (int i = 0; i < COUNTS; i++) {
                 client.send("INCR", "count" + i % 10);
@@ -59,14 +65,14 @@ final class InterruptedRestoreIT {
         HaltingTool.runUntil(Step.AFTER_PUBLISH, 1, log, restore); // the replay has committed its first commands
         assertTrue(Files.readString(restored.resolve("LOADING")).contains(" running"));
         assertTrue(Files.readString(restored.resolve("CURRENT")).contains(" making"));
-        try (ServerChild server = archived.startPlain("restored")) {
-            assertFalse(server.listened(), "a server starts with what is not whole");
+        try (Node server = archived.startPlain("restored")) {
+            assertFalse(server.hasStarted(), "a server starts with what is not whole");
         }
         ToolRun run = ToolRun.of("restore", archived.archive(), restored, mode);
         assertEquals(0, run.status(), run.toString());
         assertTrue(run.messages().contains("resuming an interrupted restore"), run.messages());
         if (mode.equals("--as-replica")) {
-            try (ServerChild primary = archived.start();
+            try (Node primary = archived.start();
                     RunningServer replica = RunningServer.start(
                             "--dir", restored.toString(), "--replicaof", "127.0.0.1 " + primary.port());
                     RespClient client = new RespClient(replica.port())) {
@@ -74,7 +80,7 @@ final class InterruptedRestoreIT {
                 Await.awaitInfo(client, "link_full_resyncs:0");
             }
         }
-        try (ServerChild server = archived.startPlain("restored");
+        try (Node server = archived.startPlain("restored");
                 RespClient client = server.connect()) {
             for (int i = 0; i < 10; i++) {
                 assertEquals(Integer.toString(COUNTS / 10), client.text("GET", "count" + i));

@@ -10,11 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Relay;
 import io.cairn.testing.nodes.SlotClient;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
-import io.cairn.testing.server.DelayingProxy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -88,11 +88,11 @@ class LargeMoveCrashIT {
     private static Object migrateHalfway(Cluster cluster, String key, Fault fault) throws IOException {
         long others = arrived(cluster);
         AtomicBoolean hasStruck = new AtomicBoolean();
-        try (DelayingProxy road = new DelayingProxy(cluster.node(TARGET).port())) {
-            road.passesWhile(() -> hasStruck.get() || arrived(cluster) == others);
+        try (Relay relay = Relay.delaying(cluster.node(TARGET).port())) {
+            relay.passesWhile(() -> hasStruck.get() || arrived(cluster) == others);
             CompletableFuture<Object> reply = CompletableFuture.supplyAsync(() -> {
                 try {
-                    return migrate(cluster, road.port(), key);
+                    return migrate(cluster, "" + relay.port(), key);
                 } catch (IOException e) {
                     return e;
                 }

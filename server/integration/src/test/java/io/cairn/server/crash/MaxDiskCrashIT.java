@@ -8,6 +8,8 @@ import static io.cairn.testing.server.DiskCache.directives;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.DiskCache;
@@ -17,26 +19,30 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks {@code maxdisk} across crashes, restarts and a failover. */
 final class MaxDiskCrashIT {
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
     @TempDir
     Path directory;
 
-    private ServerChild start(String... directives) throws IOException {
-        return ServerChild.start(directory.resolve("data"), directory.resolve("log"), null, 0, List.of(directives));
+    private Node start(String... directives) throws IOException {
+        return testbed.startOn(directory.resolve("data"), List.of(directives));
     }
 
     @Test
     void keepsTheLimitAndTheHotKeysAcrossRestarts() throws Exception {
         String[] lfu = directives("allkeys-lfu", "--lfu-decay-time", "0");
-        try (ServerChild server = start(lfu);
+        try (Node server = start(lfu);
                 DiskCache cache = new DiskCache(server.port())) {
             cache.fill("a", 3 * CAPACITY);
             server.kill();
         }
-        try (ServerChild server = start(lfu);
+        try (Node server = start(lfu);
                 DiskCache cache = new DiskCache(server.port())) {
             cache.assertFull();
             cache.set("maxdisk", 2 * LIMIT);
@@ -44,7 +50,7 @@ final class MaxDiskCrashIT {
             assertEquals(100, cache.read("hot", 100));
             server.terminate();
         }
-        try (ServerChild server = start(lfu);
+        try (Node server = start(lfu);
                 DiskCache cache = new DiskCache(server.port())) {
             cache.fill("b", 3 * CAPACITY);
             cache.assertFull();
@@ -55,12 +61,12 @@ final class MaxDiskCrashIT {
         byte[] bytes = Files.readAllBytes(hint);
         bytes[5] ^= 0x40; // in the saved size
         Files.write(hint, bytes);
-        try (ServerChild server = start(lfu);
+        try (Node server = start(lfu);
                 DiskCache cache = new DiskCache(server.port())) {
             cache.assertFull();
-            Await.awaitText("wrong checksum", server::messages);
+            Await.awaitText("wrong checksum", server::log);
         }
-        try (ServerChild server = start("--maxmemory-policy", "allkeys-lfu");
+        try (Node server = start("--maxmemory-policy", "allkeys-lfu");
                 DiskCache cache = new DiskCache(server.port())) {
             cache.fill("c", 2 * CAPACITY);
             assertEquals(0, cache.number("evicted_keys"));
@@ -69,7 +75,7 @@ final class MaxDiskCrashIT {
 
     @Test
     void aReplicaEvictsOnlyAfterAFailover() throws Exception {
-        try (ServerChild primary = start(directives(
+        try (Node primary = start(directives(
                         "allkeys-lru", "--min-replicas-to-ack", "1", "--min-replicas-ack-timeout", "600000"));
                 RunningServer replica = RunningServer.start(directives(
                         "allkeys-lru", "--maxdisk", "" + LIMIT / 2, "--replicaof", "127.0.0.1", "" + primary.port()));

@@ -7,12 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.NewerGenerator;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.server.differential.Subject;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +24,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -30,6 +34,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class PeersUnderLoadIT {
     private static final int COMMANDS = 800;
     private static final int LOG = 4000;
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     @TempDir
     Path path;
@@ -76,16 +83,16 @@ final class PeersUnderLoadIT {
 
     private void follow(PeerServer server, long seed) throws Exception {
         RandomLoad load = new RandomLoad(seed);
-        try (ServerChild ours = asReplica(server, load)) {
+        try (Node ours = asReplica(server, load)) {
             asPrimary(server, ours, load);
         }
     }
 
-    private ServerChild asReplica(PeerServer server, RandomLoad load) throws Exception {
+    private Node asReplica(PeerServer server, RandomLoad load) throws Exception {
         RedisProcess peer = startPeer(server, "primary");
-        ServerChild ours = null;
+        Node ours = null;
         try {
-            try (RespClient theirs = new RespClient(peer.port())) {
+            try (RemoteSubject theirs = new RemoteSubject(peer.port())) {
                 load.run(theirs, COMMANDS);
                 ours = startOurs("--replicaof", "127.0.0.1", Integer.toString(peer.port()));
                 load.run(theirs, COMMANDS);
@@ -101,8 +108,8 @@ final class PeersUnderLoadIT {
                 assertEquals(fullResyncs, Await.field(theirs.info("stats"), "sync_full"));
             }
             peer = restart(peer, server, "primary");
-            try (RespClient theirs = new RespClient(peer.port());
-                    RespClient replica = new RespClient(ours.port())) {
+            try (RemoteSubject theirs = new RemoteSubject(peer.port());
+                    RemoteSubject replica = new RemoteSubject(ours.port())) {
                 replica.call("REPLICAOF", "127.0.0.1", Integer.toString(peer.port()));
                 load.run(theirs, COMMANDS);
                 awaitEqual(theirs, ours.port(), load);
@@ -120,13 +127,13 @@ final class PeersUnderLoadIT {
         }
     }
 
-    private void asPrimary(PeerServer server, ServerChild first, RandomLoad load) throws Exception {
+    private void asPrimary(PeerServer server, Node first, RandomLoad load) throws Exception {
         String[] replicaOf = {"--replicaof", "127.0.0.1", Integer.toString(first.port())};
         RedisProcess peer = startPeer(server, "replica", replicaOf);
         load.draw(new NewerGenerator(
                 server != PeerServer.INSTALLED && server != PeerServer.VALKEY_8_1, server == PeerServer.REDIS_8_6));
         try {
-            try (RespClient ours = new RespClient(first.port())) {
+            try (RemoteSubject ours = new RemoteSubject(first.port())) {
                 load.run(ours, COMMANDS);
                 awaitEqual(ours, peer.port(), load);
                 peer = restart(peer, server, "replica", replicaOf);
@@ -135,9 +142,9 @@ final class PeersUnderLoadIT {
                 assertEquals("1", Await.field(ours.info("stats"), "sync_full"));
             }
             first.kill();
-            try (ServerChild second = startOurs();
-                    RespClient ours = new RespClient(second.port());
-                    RespClient replica = new RespClient(peer.port())) {
+            try (Node second = startOurs();
+                    RemoteSubject ours = new RemoteSubject(second.port());
+                    RemoteSubject replica = new RemoteSubject(peer.port())) {
                 replica.call("REPLICAOF", "127.0.0.1", Integer.toString(second.port()));
                 load.run(ours, COMMANDS);
                 awaitEqual(ours, peer.port(), load);
@@ -164,7 +171,7 @@ final class PeersUnderLoadIT {
 
     /** Ends it in good order; its data and its replication offset are in a file then. */
     private RedisProcess restart(RedisProcess peer, PeerServer server, String name, String... more) throws IOException {
-        try (io.cairn.testing.peer.RespClient client = peer.client()) {
+        try (RespClient client = peer.client()) {
             client.send("SHUTDOWN", "SAVE");
             client.flush();
             peer.awaitEnd();
@@ -172,14 +179,14 @@ final class PeersUnderLoadIT {
         return startPeer(server, name, more);
     }
 
-    private ServerChild startOurs(String... more) throws IOException {
+    private Node startOurs(String... more) throws IOException {
         List<String> directives = new ArrayList<>(CrashedState.DIRECTIVES);
         directives.addAll(List.of(more));
-        return ServerChild.start(path.resolve("ours"), path.resolve("log"), null, 0, directives);
+        return testbed.startOn(path.resolve("ours"), directives);
     }
 
     private static void awaitEqual(Subject primary, int replicaPort, RandomLoad load) throws IOException {
-        try (RespClient replica = new RespClient(replicaPort)) {
+        try (RemoteSubject replica = new RemoteSubject(replicaPort)) {
             boolean fieldsExpire = Keys.fieldsExpire(primary) && Keys.fieldsExpire(replica);
             String[] last = {""};
             await(() -> "the same data\n" + last[0] + "\n" + replica.info("replication"), () -> {

@@ -3,7 +3,7 @@ package io.cairn.server.crash;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.backup.tool.ToolRun;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.digest.DumpDiff;
 import io.cairn.snapshot.rdb.RdbEvents;
@@ -11,6 +11,8 @@ import io.cairn.snapshot.rdb.RdbFields;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -20,6 +22,7 @@ import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that point-in-time restore recovers the data of any moment, whatever happens to the server. */
@@ -31,13 +34,16 @@ final class PointInTimeRestoreIT {
 
     private static final int COMMANDS = IS_LONG ? 30_000 : 500;
 
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
     @TempDir
     Path path;
 
     private void beforeFlushAll(String engine) throws Exception {
-        Archived archived = new Archived(path);
-        try (ServerChild server = archived.start("--engine", engine)) {
-            try (RespClient client = new RespClient(server.port())) {
+        Archived archived = new Archived(testbed, path);
+        try (Node server = archived.start("--engine", engine)) {
+            try (RemoteSubject client = new RemoteSubject(server.port())) {
                 client.call("SET", "first", "1");
                 Archived.awaitBase(client);
                 client.call("SET", "second", "2");
@@ -45,8 +51,8 @@ final class PointInTimeRestoreIT {
             }
             server.kill();
         }
-        try (ServerChild server = archived.start("--engine", engine);
-                RespClient client = new RespClient(server.port())) {
+        try (Node server = archived.start("--engine", engine);
+                RemoteSubject client = new RemoteSubject(server.port())) {
             client.call("SET", "fifth", "5");
             client.call("FLUSHALL");
             client.call("SET", "late", "1");
@@ -54,8 +60,8 @@ final class PointInTimeRestoreIT {
             server.kill();
         }
         ToolRun.succeed("restore", archived.archive(), path.resolve("restored"), "--before", "FLUSHALL");
-        try (ServerChild server = archived.startPlain("restored", "--engine", engine);
-                RespClient client = new RespClient(server.port())) {
+        try (Node server = archived.startPlain("restored", "--engine", engine);
+                RemoteSubject client = new RemoteSubject(server.port())) {
             assertEquals(5L, client.call("DBSIZE"));
             assertEquals(
                     client.call("MGET", "first", "second", "third", "fourth", "fifth")
@@ -84,7 +90,7 @@ final class PointInTimeRestoreIT {
     @Seeded(runs = 1, longRuns = 3)
     void allFamilies(long seed) throws Exception {
         Random random = new Random(seed);
-        Archived archived = new Archived(path);
+        Archived archived = new Archived(testbed, path);
         RandomLoad load = new RandomLoad(seed);
         String[] directives = {
             "--enable-protected-configs",
@@ -103,9 +109,9 @@ final class PointInTimeRestoreIT {
             "5"
         };
         List<Long> times = new ArrayList<>();
-        ServerChild server = archived.start(directives);
+        Node server = archived.start(directives);
         try {
-            try (RespClient client = new RespClient(server.port())) {
+            try (RemoteSubject client = new RemoteSubject(server.port())) {
                 load.run(client, COMMANDS);
                 Archived.awaitBase(client);
             }
@@ -114,7 +120,7 @@ final class PointInTimeRestoreIT {
                     server.kill();
                     server = archived.start(directives);
                 }
-                try (RespClient client = new RespClient(server.port())) {
+                try (RemoteSubject client = new RemoteSubject(server.port())) {
                     client.call("DEBUG", "SET-ACTIVE-EXPIRE", "0");
                     load.run(client, 1 + random.nextInt(COMMANDS));
                     assertEquals(
@@ -127,7 +133,7 @@ final class PointInTimeRestoreIT {
                     client.call("DEBUG", "SET-ACTIVE-EXPIRE", "1");
                 }
             }
-            try (RespClient client = new RespClient(server.port())) {
+            try (RemoteSubject client = new RemoteSubject(server.port())) {
                 load.run(client, COMMANDS);
                 Archived.awaitArchived(client);
             }
@@ -150,7 +156,7 @@ final class PointInTimeRestoreIT {
     private void assertSame(DumpDiff diff, int moment, String option, String value) throws IOException {
         Path restored = path.resolve("restored" + moment);
         Path dump = path.resolve("restored" + moment + ".rdb");
-        ToolRun.succeed("restore", new Archived(path).archive(), restored, option, value);
+        ToolRun.succeed("restore", new Archived(testbed, path).archive(), restored, option, value);
         ToolRun.succeed("export", restored, "--dump", dump);
         RdbFile.load(dump, diff.right(), RdbEvents.NONE, RdbReadOptions.DEFAULT);
         assertEquals(List.of(), diff.differences(10), () -> "moment " + moment + " " + option + " " + value);

@@ -9,6 +9,11 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
+import io.cairn.testing.nodes.CrashingServer;
+import io.cairn.testing.nodes.CrashingServer.Way;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.NodeGroup;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,6 +26,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -40,6 +46,9 @@ class ReplicaCrashIT {
             Step.BEFORE_FLUSH,
             Step.AFTER_FLUSH);
 
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
     @TempDir
     Path path;
 
@@ -52,7 +61,7 @@ class ReplicaCrashIT {
     void replicaRestartsWithIntactData(long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         Path data = path.resolve("replica");
-        try (ServerChild primary = start(path.resolve("primary"));
+        try (Node primary = start(path.resolve("primary"));
                 RespClient writes = primary.connect()) {
             fill(data);
             Writer writer = new Writer(0, random.split());
@@ -63,19 +72,19 @@ class ReplicaCrashIT {
             boolean synced = false;
             for (int life = 0; life < Tier.choose(4, 6); life++) {
                 Step step = STEPS.get(life < 3 ? random.nextInt(STEPS.size()) : 4 + random.nextInt(STEPS.size() - 4));
-                try (ServerChild replica = follow(data, primary, step, 1 + random.nextInt(3))) {
-                    if (replica.listened()) {
+                try (Node replica = follow(data, primary, step, 1 + random.nextInt(3))) {
+                    if (replica.hasStarted()) {
                         synced |= requireWholeUnlessEnded(replica, synced);
                         for (int i = 0; i < 100 && replica.isAlive(); i++) {
                             writer.write(writes, 20);
                         }
                         replica.kill();
                     }
-                    replica.awaitEnd();
+                    replica.awaitExit();
                 }
                 DirectoryHealth.require(data);
             }
-            try (ServerChild replica = follow(data, primary, null, 0);
+            try (Node replica = follow(data, primary, null, 0);
                     RespClient reads = replica.connect()) {
                 requireWhole(replica, synced);
                 writer.write(writes, 50);
@@ -83,13 +92,14 @@ class ReplicaCrashIT {
                 replica.kill();
             }
             // Once more from the same offset: what is on disk is enough to continue.
-            try (ServerChild replica = follow(data, primary, null, 0);
+            try (Node replica = follow(data, primary, null, 0);
                     RespClient reads = replica.connect()) {
-                long snapshots = snapshots(replica);
+
                 expireNothingMore(writes);
                 writer.write(writes, 50);
                 awaitInSync(writes, reads);
-                assertEquals(snapshots, snapshots(replica), "a killed replica continues without another snapshot");
+                assertEquals(
+                        0, NodeGroup.of(replica).fullResyncs(), "a killed replica continues without another snapshot");
                 replica.terminate();
             }
             primary.terminate();
@@ -102,11 +112,11 @@ class ReplicaCrashIT {
     void replicaThatHasLoggedMoreThanItAppliedLosesNothing(long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         Path data = path.resolve("replica");
-        try (ServerChild primary = start(path.resolve("primary"));
+        try (Node primary = start(path.resolve("primary"));
                 RespClient writes = primary.connect()) {
             Writer writer = new Writer(0, random.split());
             writer.write(writes, 100);
-            try (ServerChild replica = stall(data, primary, 1 + random.nextInt(4));
+            try (Node replica = stall(data, primary, 1 + random.nextInt(4));
                     RespClient reads = replica.connect()) {
                 long applied = -1;
                 for (int round = 0; applied < 0 || field(reads, "slave_repl_offset") > applied; round++) {
@@ -120,13 +130,14 @@ class ReplicaCrashIT {
                 assertTrue(reads.call("DBSIZE") instanceof Long, "reads go on");
                 replica.kill();
             }
-            try (ServerChild replica = follow(data, primary, null, 0);
+            try (Node replica = follow(data, primary, null, 0);
                     RespClient reads = replica.connect()) {
-                long snapshots = snapshots(replica);
+
                 expireNothingMore(writes);
                 writer.write(writes, 50);
                 awaitInSync(writes, reads);
-                assertEquals(snapshots, snapshots(replica), "a killed replica continues without another snapshot");
+                assertEquals(
+                        0, NodeGroup.of(replica).fullResyncs(), "a killed replica continues without another snapshot");
                 replica.terminate();
             }
             primary.terminate();
@@ -155,22 +166,23 @@ class ReplicaCrashIT {
         return Contents.of(engine.keyspace().store(), engine.keyspace().state());
     }
 
-    private ServerChild start(Path directory) throws IOException {
-        return ServerChild.start(directory, path.resolve("log"), null, 0, directives());
+    private Node start(Path directory) throws IOException {
+        return testbed.startOn(directory, directives());
     }
 
-    private ServerChild follow(Path directory, ServerChild primary, @Nullable Step step, long passage)
-            throws IOException {
+    private Node follow(Path directory, Node primary, @Nullable Step step, long passage) throws IOException {
         List<String> directives = directives();
         directives.addAll(List.of("--replicaof", "127.0.0.1", Integer.toString(primary.port())));
-        return ServerChild.start(directory, path.resolve("log"), step, passage, directives);
+        return testbed.addOn(directory, CrashingServer.at(step, passage, Way.HALT), directives)
+                .startOrExit();
     }
 
     /** A replica whose applier goes no further from some moment on. */
-    private ServerChild stall(Path directory, ServerChild primary, long passage) throws IOException {
+    private Node stall(Path directory, Node primary, long passage) throws IOException {
         List<String> directives = directives();
         directives.addAll(List.of("--replicaof", "127.0.0.1", Integer.toString(primary.port())));
-        return ServerChild.stalling(directory, path.resolve("log"), Step.BEFORE_APPLY, passage, directives);
+        return testbed.addOn(directory, CrashingServer.at(Step.BEFORE_APPLY, passage, Way.STALL), directives)
+                .startOrExit();
     }
 
     private static List<String> directives() {
@@ -181,7 +193,7 @@ class ReplicaCrashIT {
 
     /** The data that the replica has of its own before it follows anybody. */
     private void fill(Path data) throws Exception {
-        try (ServerChild server = start(data);
+        try (Node server = start(data);
                 RespClient client = server.connect()) {
             for (int i = 0; i < OLD_KEYS; i++) {
                 client.succeed("SET", "old" + i, "old");
@@ -191,7 +203,7 @@ class ReplicaCrashIT {
     }
 
     /** Either all of the old data or the primary's, never less, and never the old again; whether the primary's. */
-    private static boolean requireWhole(ServerChild replica, boolean synced) throws IOException {
+    private static boolean requireWhole(Node replica, boolean synced) throws IOException {
         try (RespClient client = replica.connect()) {
             Object[] command = new Object[OLD_KEYS + 2];
             command[0] = "MGET"; // at once: a new keyspace may be put in place meanwhile
@@ -210,12 +222,12 @@ class ReplicaCrashIT {
     }
 
     /** It may come to its step before it has answered: then it has ended, and the next life tells. */
-    private static boolean requireWholeUnlessEnded(ServerChild replica, boolean synced)
+    private static boolean requireWholeUnlessEnded(Node replica, boolean synced)
             throws IOException, InterruptedException {
         try {
             return requireWhole(replica, synced);
         } catch (IOException e) {
-            if (replica.endsWithin(60_000)) {
+            if (replica.exitsWithin(60_000)) {
                 return synced;
             }
             throw e;
@@ -226,14 +238,6 @@ class ReplicaCrashIT {
         await(
                 "the replica has logged everything",
                 () -> field(primary, "master_repl_offset") == field(replica, "slave_read_repl_offset"));
-    }
-
-    /** Snapshots that replicas received so far: all of them write to the same file. */
-    private static long snapshots(ServerChild replica) {
-        return replica.messages()
-                .lines()
-                .filter(line -> line.contains(" full resynchronization primary="))
-                .count();
     }
 
     private static long field(RespClient client, String name) throws IOException {

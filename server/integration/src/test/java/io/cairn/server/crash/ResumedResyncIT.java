@@ -11,10 +11,12 @@ import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.snapshot.digest.DumpDiff;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Relay;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
-import io.cairn.testing.server.MeteredProxy;
 import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.tls.TestAuthority;
 import java.io.IOException;
@@ -62,11 +64,13 @@ class ResumedResyncIT {
     private int securePort;
     private Path path;
     private List<String> tls;
-    private ServerChild primary;
+    private Testbed testbed;
+    private Node primary;
     private int replicas;
 
     @BeforeAll
     void startPrimary(@TempDir Path directory) throws Exception {
+        testbed = Testbed.in(directory);
         path = directory;
         securePort = FreePort.find();
         TestAuthority authority = new TestAuthority("Authority");
@@ -102,12 +106,12 @@ class ResumedResyncIT {
         List<String> directives = directives(false);
         directives.addAll(tls);
         directives.addAll(List.of("--tls-port", "" + securePort, "--port", "" + FreePort.find()));
-        primary = ServerChild.start(path.resolve("primary"), path.resolve("primary.log"), null, 0, directives);
+        primary = testbed.startOn(path.resolve("primary"), directives);
     }
 
     @AfterAll
     void stopPrimary() {
-        primary.close();
+        testbed.stop();
     }
 
     /** No timeout expires during a test. With little data, a small cache makes the segments small. */
@@ -124,7 +128,7 @@ class ResumedResyncIT {
 
     /** A replica behind a proxy, in this process or in a child. */
     private final class Replica implements AutoCloseable {
-        final MeteredProxy proxy;
+        final Relay proxy;
         final Path directory = path.resolve("replica-" + ++replicas);
         final int port;
         private final List<String> directives;
@@ -137,7 +141,7 @@ class ResumedResyncIT {
             this.isChild = isChild;
             port = FreePort.find();
             chunkEnds = chunkEnds(sourcePort);
-            proxy = new MeteredProxy(isSecure ? securePort : sourcePort);
+            proxy = Relay.metered(isSecure ? securePort : sourcePort);
             directives = directives(isSecure);
             directives.addAll(List.of("--port", "" + port, "--dir", directory.toString()));
             directives.addAll(List.of(more));
@@ -152,7 +156,7 @@ class ResumedResyncIT {
 
         void start() throws IOException {
             server = isChild
-                    ? ServerChild.start(directory, path.resolve("replica.log"), null, 0, directives)
+                    ? testbed.startOn(directory, directives)
                     : RunningServer.start(directives.toArray(String[]::new));
         }
 

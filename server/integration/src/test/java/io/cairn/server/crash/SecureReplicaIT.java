@@ -2,6 +2,8 @@ package io.cairn.server.crash;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
@@ -13,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that replication over TLS resumes from its previous offset after either side is killed. */
@@ -21,19 +24,22 @@ class SecureReplicaIT {
     private static final int VALUE_BYTES = 500;
     private static final int KEYS = 20_000; // 10 MB, which are more than buffers take
 
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
     @TempDir
     private Path dir;
 
-    private ServerChild start(String name, int securePort, String... more) throws IOException {
+    private Node start(String name, int securePort, String... more) throws IOException {
         List<String> directives = new ArrayList<>(TestAuthority.directives(dir, "server"));
         directives.addAll(List.of("--tls-port", Integer.toString(securePort), "--tls-replication", "yes"));
         directives.addAll(List.of("--port", Integer.toString(FreePort.find())));
         directives.addAll(List.of(more));
         Path directory = Files.createDirectories(dir.resolve(name));
-        return ServerChild.start(directory, dir.resolve(name + ".log"), null, 0, directives);
+        return testbed.startOn(directory, directives);
     }
 
-    private static void write(ServerChild server, String prefix) throws IOException {
+    private static void write(Node server, String prefix) throws IOException {
         String value = "v".repeat(VALUE_BYTES);
         try (RespClient client = server.connect()) {
             for (int i = 0; i < KEYS; i++) {
@@ -48,7 +54,7 @@ class SecureReplicaIT {
         }
     }
 
-    private static void awaitInSync(ServerChild primary, ServerChild replica, int keys) throws IOException {
+    private static void awaitInSync(Node primary, Node replica, int keys) throws IOException {
         try (RespClient one = primary.connect();
                 RespClient two = replica.connect()) {
             Await.awaitInSync(one, two);
@@ -63,8 +69,8 @@ class SecureReplicaIT {
         int port = FreePort.find();
         int replicaPort = FreePort.find();
         String[] follows = {"--replicaof", "127.0.0.1 " + port};
-        ServerChild primary = start("primary", port);
-        ServerChild replica = start("replica", replicaPort, follows);
+        Node primary = start("primary", port);
+        Node replica = start("replica", replicaPort, follows);
         try {
             write(primary, "first-");
             awaitInSync(primary, replica, KEYS);
@@ -84,7 +90,7 @@ class SecureReplicaIT {
         }
     }
 
-    private static String info(ServerChild server, String field) throws IOException {
+    private static String info(Node server, String field) throws IOException {
         try (RespClient client = server.connect()) {
             return Await.field(client.text("INFO", "stats"), field);
         }

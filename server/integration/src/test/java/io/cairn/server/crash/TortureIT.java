@@ -11,10 +11,13 @@ import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.nodes.CrashingServer;
+import io.cairn.testing.nodes.CrashingServer.Way;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.SlowReads;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +27,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +70,9 @@ class TortureIT {
         FULL_DISK,
         CHANGE_OF_ROLE
     }
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
 
     @TempDir
     Path path;
@@ -129,28 +136,29 @@ class TortureIT {
     private void live(Errand errand, End end) throws Exception {
         @Nullable Step step = end == End.STEP ? STEPS.get(random.nextInt(STEPS.size())) : null;
         long passage = 1L + random.nextInt(1 << random.nextInt(11));
-        try (ServerChild primary = end == End.FAILED_CALL
-                ? ServerChild.failing(primaryData, path.resolve("log"), Step.BEFORE_ROWS, passage, directives)
+        try (Node primary = end == End.FAILED_CALL
+                ? testbed.addOn(primaryData, CrashingServer.at(Step.BEFORE_ROWS, passage, Way.FAIL), directives)
+                        .startOrExit()
                 : start(primaryData, end, step, passage, directives)) {
-            if (!primary.listened()) {
-                int status = primary.awaitEnd();
-                assertTrue(status == CrashChild.HALTED || end == End.FAILED_CALL, primary.messages());
+            if (!primary.hasStarted()) {
+                int status = primary.awaitExit();
+                assertTrue(status == CrashingServer.HALTED || end == End.FAILED_CALL, primary.log());
                 return;
             }
             List<String> following = new ArrayList<>(directives);
             following.addAll(List.of("--replicaof", "127.0.0.1", Integer.toString(primary.port())));
-            try (ServerChild replica = start(replicaData, end, null, 0, following)) {
-                ServerChild last = primary;
+            try (Node replica = start(replicaData, end, null, 0, following)) {
+                Node last = primary;
                 try {
                     last = write(primary, replica, errand);
                 } catch (IOException e) {
-                    if (end != End.FAILED_CALL && (step == null || !primary.endsWithin(60_000))) {
+                    if (end != End.FAILED_CALL && (step == null || !primary.exitsWithin(60_000))) {
                         throw e;
                     }
                     inStep = false;
                 }
                 end(last, end);
-                ServerChild other = last == primary ? replica : primary;
+                Node other = last == primary ? replica : primary;
                 if (random.nextBoolean()) {
                     other.terminate();
                 } else {
@@ -161,7 +169,7 @@ class TortureIT {
     }
 
     /** Both nodes in step, and some writes; which node is the primary then. */
-    private ServerChild write(ServerChild primary, ServerChild replica, Errand errand) throws Exception {
+    private Node write(Node primary, Node replica, Errand errand) throws Exception {
         try (RespClient one = primary.connect();
                 RespClient other = replica.connect()) {
             awaitInSync(one, other);
@@ -211,7 +219,7 @@ class TortureIT {
     }
 
     /** Commands of all families, whatever they answer; log and rows must agree on them. */
-    private void commands(ServerChild server, int count) throws IOException {
+    private void commands(Node server, int count) throws IOException {
         Random drawn = new Random(random.nextLong());
         List<CommandGenerator> generators = Families.generators();
         try (RespClient client = server.connect()) {
@@ -225,7 +233,7 @@ class TortureIT {
 
     // ---- how it ends
 
-    private void end(ServerChild server, End end) throws Exception {
+    private void end(Node server, End end) throws Exception {
         List<Thread> threads = new ArrayList<>();
         if (end == End.POWER_CUT && server.isAlive()) {
             awaitDurable(server);
@@ -240,7 +248,7 @@ class TortureIT {
             }
         }
         try {
-            if (!server.endsWithin(random.nextInt(400))) {
+            if (!server.exitsWithin(random.nextInt(400))) {
                 switch (end) {
                     case STOP -> server.terminate();
                     case SHUTDOWN_SAVE -> shutdown(server);
@@ -255,15 +263,15 @@ class TortureIT {
         }
     }
 
-    private static void shutdown(ServerChild server) throws IOException, InterruptedException {
+    private static void shutdown(Node server) throws IOException, InterruptedException {
         try (RespClient client = server.connect()) {
             client.send("SHUTDOWN", "SAVE");
             client.flush();
-            assertEquals(0, server.awaitEnd());
+            assertEquals(0, server.awaitExit());
         }
     }
 
-    private static void awaitDurable(ServerChild server) throws IOException, InterruptedException {
+    private static void awaitDurable(Node server) throws IOException, InterruptedException {
         try (RespClient client = server.connect()) {
             long end = field(client, "wal_end");
             await("all of the log is on disk", () -> field(client, "wal_durable") >= end);
@@ -292,21 +300,21 @@ class TortureIT {
     }
 
     /** Starts a node. If its life ends with a power cut, both nodes lose what they have not synced. */
-    private ServerChild start(Path data, End end, @Nullable Step step, long passage, List<String> with)
+    private Node start(Path data, End end, @Nullable Step step, long passage, List<String> with)
             throws IOException, InterruptedException {
         if (end == End.POWER_CUT) {
             PowerLoss power = PowerLoss.watch(data, path);
             powerLosses.add(power);
-            return ServerChild.watched(data, path.resolve("log"), power, with);
+            return testbed.addOn(data, CrashingServer.PROGRAM, with)
+                    .withEnvironment(power.environment())
+                    .startOrExit();
         }
-        return ServerChild.start(data, path.resolve("log"), step, passage, with);
+        return testbed.addOn(data, CrashingServer.at(step, passage, Way.HALT), with)
+                .startOrExit();
     }
 
-    /** Snapshots that either node received so far: both write to the same file. */
+    /** Snapshots that either node received so far. */
     private long snapshots() throws IOException {
-        return Files.readString(path.resolve("log"))
-                .lines()
-                .filter(line -> line.contains(" full resynchronization primary="))
-                .count();
+        return testbed.nodes().fullResyncs();
     }
 }

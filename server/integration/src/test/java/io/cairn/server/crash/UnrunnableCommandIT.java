@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Peer;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,17 +17,21 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a replica that receives a command that fails locally or is unknown. */
 class UnrunnableCommandIT {
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
     @TempDir
     Path path;
 
-    private ServerChild start(String... directives) throws IOException {
+    private Node start(String... directives) throws IOException {
         List<String> all = new ArrayList<>(CrashedState.DIRECTIVES);
         all.addAll(List.of(directives));
-        return ServerChild.start(path.resolve("replica"), path.resolve("log"), null, 0, all);
+        return testbed.startOn(path.resolve("replica"), all);
     }
 
     private static String info(RespClient client) throws IOException {
@@ -55,7 +61,7 @@ class UnrunnableCommandIT {
                 RespClient writes = new RespClient(primary.port())) {
             String port = Integer.toString(primary.port());
             writes.succeed("SET", "text", "1");
-            try (ServerChild replica = start("--replicaof", "127.0.0.1", port);
+            try (Node replica = start("--replicaof", "127.0.0.1", port);
                     RespClient reads = replica.connect()) {
                 awaitInfo(reads, "master_link_status:up");
                 assertFalse(info(reads).contains("diverged"));
@@ -75,8 +81,7 @@ class UnrunnableCommandIT {
                 replica.kill();
             }
             // Whatever is configured now, the log is run to the same result.
-            try (ServerChild replica =
-                            start("--replicaof", "127.0.0.1", port, "--propagation-error-behavior", "panic");
+            try (Node replica = start("--replicaof", "127.0.0.1", port, "--propagation-error-behavior", "panic");
                     RespClient reads = replica.connect()) {
                 awaitInfo(reads, "master_link_status:up");
                 awaitInfo(reads, "diverged_command:LPUSH");
@@ -94,7 +99,7 @@ class UnrunnableCommandIT {
     void stopsAtTheCommandIfConfigured() throws Exception {
         try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port());
-                ServerChild replica = start(
+                Node replica = start(
                         "--replicaof",
                         "127.0.0.1",
                         Integer.toString(primary.port()),
@@ -115,7 +120,7 @@ class UnrunnableCommandIT {
                 RespClient writes = new RespClient(primary.port())) {
             String[] replicaOf = {"--replicaof", "127.0.0.1", Integer.toString(primary.port())};
             writes.succeed("SET", "before", "1");
-            try (ServerChild replica = start(replicaOf);
+            try (Node replica = start(replicaOf);
                     RespClient reads = replica.connect()) {
                 awaitInfo(reads, "master_link_status:up");
                 writes.succeed("STRANGE", "strange", "value");
@@ -124,7 +129,7 @@ class UnrunnableCommandIT {
                 awaitInfo(reads, "master_link_status:down");
                 replica.kill();
             }
-            try (ServerChild replica = start(replicaOf);
+            try (Node replica = start(replicaOf);
                     RespClient reads = replica.connect()) {
                 awaitInfo(reads, "apply_stopped_command:STRANGE");
                 awaitInfo(reads, "master_link_status:down");
@@ -132,7 +137,7 @@ class UnrunnableCommandIT {
                 assertNull(reads.call("GET", "behind"));
                 replica.terminate();
             }
-            try (ServerChild alone = start();
+            try (Node alone = start();
                     RespClient client = alone.connect()) {
                 awaitInfo(client, "role:master");
                 client.succeed("SET", "own", "3");
@@ -140,7 +145,7 @@ class UnrunnableCommandIT {
                 assertNull(client.call("GET", "behind"));
                 alone.kill();
             }
-            try (ServerChild alone = start();
+            try (Node alone = start();
                     RespClient client = alone.connect()) {
                 assertEquals("3", client.text("GET", "own"));
                 assertEquals("1", client.text("GET", "before"));

@@ -1,8 +1,7 @@
 /**
- * Tests of server processes that crash at arbitrary points, lose their disk or find corrupt files, and of the data that
- * survives.
+ * Tests of server processes that crash or lose power at arbitrary points, and of the data that survives.
  *
- * <p>{@link io.cairn.server.crash.ServerChild} is the process, {@link io.cairn.server.crash.Writer} is the client that
+ * <p>{@link io.cairn.server.crash.Writer} is the client that
  * tracks acknowledged writes, and {@link io.cairn.server.crash.Contents} reads the contents of a store.
  */
 @NullMarked

@@ -59,7 +59,7 @@ final class EventsIT {
     private void compare(long seed, PeerServer server, List<CommandGenerator> generators) throws IOException {
         Random random = new Random(seed);
         try (Peer peer = Peer.start(server);
-                RespClient listener = listener(peer);
+                RemoteSubject listener = listener(peer);
                 Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, random)) {
             peer.call("DEBUG", "SET-ACTIVE-EXPIRE", "0");
             List<String> ours = new ArrayList<>();
@@ -84,7 +84,7 @@ final class EventsIT {
     @Test
     void publishesTheEventsOfARealServerForRandomRemovals() throws IOException {
         try (Peer peer = Peer.start();
-                RespClient listener = listener(peer);
+                RemoteSubject listener = listener(peer);
                 Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, new Random(1))) {
             List<String> ours = new ArrayList<>();
             node.announceTo((all, offset) -> all.forEach(each -> ours.add(line(each))));
@@ -127,7 +127,7 @@ final class EventsIT {
     @Test
     void publishesTheEventsOfARealServerForWritesToExpiredKeys() throws IOException {
         try (Peer peer = Peer.start();
-                RespClient listener = listener(peer);
+                RemoteSubject listener = listener(peer);
                 Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, new Random(1))) {
             peer.call("DEBUG", "SET-ACTIVE-EXPIRE", "0");
             List<String> ours = new ArrayList<>();
@@ -219,20 +219,25 @@ final class EventsIT {
         return Long.parseLong(stats.substring(at, stats.indexOf('\r', at)));
     }
 
-    private static RespClient listener(Peer peer) throws IOException {
+    private static RemoteSubject listener(Peer peer) throws IOException {
         peer.call("CONFIG", "SET", "notify-keyspace-events", "Eg$lshzxetmnoc");
-        RespClient listener = new RespClient(peer.port());
+        RemoteSubject listener = new RemoteSubject(peer.port());
         listener.call("PSUBSCRIBE", "__keyevent@*__:*");
         return listener;
     }
 
     /** The command, answers and events where these differ; empty if they do not. */
-    private static String compare(Peer peer, RespClient listener, Node node, List<String> ours, byte[]... args) {
+    private static String compare(Peer peer, RemoteSubject listener, Node node, List<String> ours, byte[]... args) {
         return compare(peer, listener, node, ours, line -> line.startsWith("expired "), args);
     }
 
     private static String compare(
-            Peer peer, RespClient listener, Node node, List<String> ours, Predicate<String> ignored, byte[]... args) {
+            Peer peer,
+            RemoteSubject listener,
+            Node node,
+            List<String> ours,
+            Predicate<String> ignored,
+            byte[]... args) {
         ours.clear();
         Object answer = node.call(args);
         node.commit();
@@ -255,7 +260,7 @@ final class EventsIT {
                 : Answers.text(args) + " -> " + answer + " " + ours + " / " + theirAnswer + " " + theirs;
     }
 
-    private static List<String> published(RespClient listener) {
+    private static List<String> published(RemoteSubject listener) {
         List<String> lines = new ArrayList<>();
         Object next = listener.call("PING", END.substring(1));
         while (next instanceof List<?> message

@@ -21,12 +21,12 @@ public final class Peer implements Subject {
 
     private final RedisProcess process;
     private final Path directory;
-    private final RespClient client;
+    private final RemoteSubject client;
 
     private Peer(RedisProcess process, Path directory) throws IOException {
         this.process = process;
         this.directory = directory;
-        this.client = new RespClient(process.port());
+        this.client = new RemoteSubject(process.port());
     }
 
     /** Starts Redis 8.6, the reference for behaviour, with these further options. */

@@ -26,13 +26,13 @@ final class Redis88IT {
 
     private static Peer peer;
     private static RunningServer server;
-    private static RespClient cairn;
+    private static RemoteSubject cairn;
 
     @BeforeAll
     static void start() throws IOException {
         peer = Peer.start(PeerServer.REDIS_8_8);
         server = RunningServer.start();
-        cairn = new RespClient(server.port());
+        cairn = new RemoteSubject(server.port());
     }
 
     @AfterAll
@@ -282,7 +282,7 @@ final class Redis88IT {
                 refused.toString().matches("(?s).*\\(array\\).*skip-unsupported-keys.*key=(array|inserted).*"),
                 refused::toString);
         try (RunningServer loaded = RunningServer.start("--load-rdb", file, "--skip-unsupported-keys", "yes");
-                RespClient client = new RespClient(loaded.port())) {
+                RemoteSubject client = new RemoteSubject(loaded.port())) {
             assertEquals(List.of("$jobs", "$text"), Answers.sorted(run(client, "KEYS *")));
             assertEquals(List.of("$3-1", "$1-1"), claimedIds(client));
         }

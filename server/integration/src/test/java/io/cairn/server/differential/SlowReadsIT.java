@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
+import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.server.SlowReads;
@@ -28,7 +29,7 @@ final class SlowReadsIT {
     void answersAsRedisDoes(long seed) throws IOException {
         try (SlowReads slow = new SlowReads(seed);
                 RunningServer server = slow.start();
-                RespClient client = new RespClient(server.port());
+                RemoteSubject client = new RemoteSubject(server.port());
                 Peer peer = Peer.start()) {
             Differential differential = new Differential(client, peer, seed);
             for (int round = 0; round < ROUNDS; round++) {
@@ -50,8 +51,8 @@ final class SlowReadsIT {
         try (SlowReads slow = new SlowReads(seed);
                 RunningServer primary = slow.start(inRows);
                 RunningServer replica = slow.start("--rocksdb-row-cache-bytes", "64kb");
-                RespClient one = new RespClient(primary.port());
-                RespClient other = new RespClient(replica.port())) {
+                RemoteSubject one = new RemoteSubject(primary.port());
+                RemoteSubject other = new RemoteSubject(replica.port())) {
             other.call("REPLICAOF", "127.0.0.1", Integer.toString(primary.port()));
             awaitText("state=online", () -> one.info("replication"));
             Random random = new Random(seed);
@@ -78,7 +79,7 @@ final class SlowReadsIT {
     private static List<String> pipeline(RunningServer server, Random random) throws IOException {
         List<CommandGenerator> generators = Families.generators();
         List<String> failures = new ArrayList<>();
-        try (var client = new io.cairn.testing.peer.RespClient(server.port())) {
+        try (var client = new RespClient(server.port())) {
             for (int i = 0; i < COMMANDS; i++) {
                 client.send((Object[])
                         generators.get(random.nextInt(generators.size())).next(random));

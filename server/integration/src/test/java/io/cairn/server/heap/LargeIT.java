@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -32,7 +32,7 @@ final class LargeIT {
     @Test
     void refusesStringsBeyondTheConfiguredLength() throws IOException {
         try (RunningServer server = RunningServer.start();
-                RespClient client = new RespClient(server.port());
+                RemoteSubject client = new RemoteSubject(server.port());
                 Peer peer = Peer.start()) {
             Differential differential = new Differential(client, peer, 0);
             for (String line : new String[] {

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.Main;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.server.JavaCommand;
@@ -51,7 +51,7 @@ final class SmallHeapIT {
     private Process process;
 
     private interface Work {
-        Object run(RespClient client, int number);
+        Object run(RemoteSubject client, int number);
     }
 
     @BeforeEach
@@ -110,7 +110,7 @@ final class SmallHeapIT {
             for (int i = 0; i < CLIENTS; i++) {
                 int number = i;
                 replies.add(threads.submit(() -> {
-                    try (RespClient client = new RespClient(port)) {
+                    try (RemoteSubject client = new RemoteSubject(port)) {
                         return work.run(client, number).toString();
                     }
                 }));
@@ -130,7 +130,7 @@ final class SmallHeapIT {
         }
     }
 
-    private static void fill(RespClient client, int members) {
+    private static void fill(RemoteSubject client, int members) {
         for (int from = 0; from < members; from += 1000) {
             List<byte[]> args = new ArrayList<>(List.of("ZADD".getBytes(US_ASCII), "z".getBytes(US_ASCII)));
             for (int i = from; i < from + 1000; i++) {
@@ -146,7 +146,7 @@ final class SmallHeapIT {
     void restoresManyLargeCollectionsAndHasThemAfterAKill() throws Exception {
         int members = 60_000;
         byte[] payload;
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             fill(client, members);
             payload = client.call("DUMP", "z").toString().substring(1).getBytes(ISO_8859_1);
         }
@@ -187,7 +187,7 @@ final class SmallHeapIT {
         data = Files.createDirectory(directory.resolve("memory"));
         start(List.of(), List.of("--engine", "memory"));
         String value = "v".repeat(5 << 20);
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             client.call("HSET", "hash", "field", value);
         }
         List<String> replies = all((client, number) ->
@@ -231,7 +231,7 @@ final class SmallHeapIT {
         return (start + " " + all).split(" ");
     }
 
-    private static String transaction(RespClient client, String... command) {
+    private static String transaction(RemoteSubject client, String... command) {
         client.call("MULTI");
         client.pipeline(forEachKey(command));
         return client.call("EXEC").toString();
@@ -242,7 +242,7 @@ final class SmallHeapIT {
     void changesKeysWhoseOldValuesExceedTheHeap() throws Exception {
         kill();
         start(List.of("-XX:MaxDirectMemorySize=512m"), List.of("--rocksdb-row-cache-bytes", "256mb"));
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             client.pipeline(forEachKey("SET", "$", VALUE));
             assertEquals(Collections.nCopies(KEYS.size(), 0).toString(), transaction(client, "SETNX", "$", "new"));
             assertEquals((long) KEYS.size(), client.call(withAllKeys("DEL", "$")));
@@ -257,7 +257,7 @@ final class SmallHeapIT {
     void countsTheShortValuesThatAScriptDeletesOrFailsToChange() throws IOException {
         String fill = "local v = string.rep('v', 380) for i = 1, 1000 do redis.call('SET', ARGV[1] .. ':' .. i, v) end";
         String delete = "for n = 1, ARGV[1] do for i = 1, 1000 do redis.call('DEL', n .. ':' .. i) end end";
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             for (int n = 1; n <= 30; n++) {
                 client.call("EVAL", fill, "0", Integer.toString(n));
             }
@@ -276,7 +276,7 @@ final class SmallHeapIT {
 
     @Test
     void refusesToKeepMoreValuesThanTheHeapHolds() throws Exception {
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             client.pipeline(forEachKey("SET", "$", VALUE));
             client.call(withAllKeys("RPUSH keys", "$"));
             assertExceedsBudget(transaction(client, "GETDEL", "$"));
@@ -299,7 +299,7 @@ final class SmallHeapIT {
 
     @Test
     void refusesToReadMoreThanTheHeapFromManyStreams() throws IOException {
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             client.pipeline(forEachKey("XADD", "$", "*", "field", VALUE));
             String read = "XREAD STREAMS " + String.join(" ", KEYS);
             assertExceedsBudget(client.call(withAllKeys(read, "0")));
@@ -308,7 +308,7 @@ final class SmallHeapIT {
 
     @Test
     void runsTransactionsThatReadMoreThanTheHeapButReturnLittle() throws IOException {
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             client.call("SET", "k", VALUE);
             assertEquals(
                     Collections.nCopies(KEYS.size(), "$v").toString(), transaction(client, "GETRANGE", "k", "0", "0"));
@@ -323,11 +323,11 @@ final class SmallHeapIT {
     @Tag("full")
     void appliesTransactionsThatChangeTheSameRowsOftenAndStopsAtOneThatIsTooLarge() throws Exception {
         try (RunningServer server = RunningServer.start();
-                RespClient primary = new RespClient(server.port())) {
+                RemoteSubject primary = new RemoteSubject(server.port())) {
             List<String> replicaOf = List.of("--replicaof", "127.0.0.1 " + server.port());
             kill();
             start(List.of(), replicaOf);
-            try (RespClient replica = new RespClient(port)) {
+            try (RemoteSubject replica = new RemoteSubject(port)) {
                 awaitInfo(replica, "master_link_status:up");
                 primary.call("EVAL", "for i = 1, 10000 do redis.call('RPUSH', 'l', ('%099d'):format(i)) end", "0");
                 String changes = """
@@ -341,7 +341,7 @@ final class SmallHeapIT {
             }
             kill();
             start(List.of(), replicaOf);
-            try (RespClient replica = new RespClient(port)) {
+            try (RemoteSubject replica = new RemoteSubject(port)) {
                 awaitInfo(replica, "MB of heap: raise memory-budget");
                 assertEquals(primary.call("GET", "bits"), replica.call("GET", "bits"));
                 assertEquals(9850L, replica.call("LLEN", "l"));
@@ -351,7 +351,7 @@ final class SmallHeapIT {
             }
             kill();
             start(List.of("-Xmx160m"), replicaOf);
-            try (RespClient replica = new RespClient(port)) {
+            try (RemoteSubject replica = new RemoteSubject(port)) {
                 Await.await(
                         "the transaction is applied",
                         () -> replica.call("DBSIZE").equals(402L));
@@ -363,10 +363,10 @@ final class SmallHeapIT {
     @Test
     void stopsAtAJsonDocumentThatIsTooLargeToParse() throws Exception {
         try (RunningServer server = RunningServer.start();
-                RespClient primary = new RespClient(server.port())) {
+                RemoteSubject primary = new RemoteSubject(server.port())) {
             kill();
             start(List.of("-Xmx96m"), List.of("--replicaof", "127.0.0.1 " + server.port()));
-            try (RespClient replica = new RespClient(port)) {
+            try (RemoteSubject replica = new RemoteSubject(port)) {
                 awaitInfo(replica, "master_link_status:up");
                 // The first is about the largest that a primary with the same heap accepts.
                 for (int megabytes : List.of(18, 26)) {
@@ -385,7 +385,7 @@ final class SmallHeapIT {
     @Test
     void refusesJsonNamesAndNumbersThatExceedTheHeap() throws IOException {
         String digits = "1".repeat(7_000_000);
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             assertExceedsBudget(client.call("JSON.SET", "k", "$", "{\"" + digits + "\":1}"));
             assertExceedsBudget(client.call("JSON.SET", "k", "$", "0." + digits));
             assertEquals(
@@ -414,7 +414,7 @@ final class SmallHeapIT {
                 .collect(Collectors.joining(" "));
     }
 
-    private static void awaitInfo(RespClient client, String text) throws IOException {
+    private static void awaitInfo(RemoteSubject client, String text) throws IOException {
         Await.awaitText(text, () -> client.call("INFO", "everything").toString());
     }
 
@@ -422,7 +422,7 @@ final class SmallHeapIT {
     @Tag("full")
     void expiresAndCollectsKeysWhoseNamesExceedTheHeap() throws IOException {
         String name = "n".repeat(60_000);
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             for (String db : List.of("1", "0")) {
                 client.call("SELECT", db);
                 for (int i = 0; i < 800; i++) {
@@ -456,7 +456,7 @@ final class SmallHeapIT {
     @Tag("full")
     void intersectsThousandsOfCollectionsThatAreStoredInRows() throws Exception {
         String member = "m".repeat(15_000);
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             client.pipeline(forEachKey("SADD", "$", member));
             for (String command : List.of("SINTERCARD ", "ZINTERCARD ")) {
                 assertEquals(1L, client.call(withAllKeys(command + KEYS.size() * 5, "$ $ $ $ $")), command);
@@ -494,7 +494,7 @@ final class SmallHeapIT {
     void savesAndLoadsStringsThatAreLongerThanTheHeap() throws Exception {
         int parts = 60;
         String bits;
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             for (int i = 0; i < parts; i++) {
                 client.call("APPEND", "long", Character.toString('a' + i % 26).repeat(1 << 20));
             }
@@ -507,7 +507,7 @@ final class SmallHeapIT {
         data = Files.createDirectory(directory.resolve("second"));
         Files.copy(dump, data.resolve("dump.rdb"));
         start();
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             assertEquals(
                     Integer.toString(parts << 20), client.call("STRLEN", "long").toString());
             assertEquals(bits, client.call("BITCOUNT", "long").toString());
@@ -530,7 +530,7 @@ final class SmallHeapIT {
         for (String reply : all((client, number) -> client.call("EVAL", script, "0", "key" + number))) {
             assertTrue(reply.contains("write batch too large"), reply);
         }
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             assertEquals(0L, client.call("DBSIZE"));
         }
     }
@@ -546,7 +546,7 @@ final class SmallHeapIT {
         for (String reply : all((client, number) -> client.call("EVAL", scripts.get(number % scripts.size()), "0"))) {
             assertTrue(reply.matches("(?s).* more than [12]\\d MiB.*"), reply);
         }
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             assertEquals(
                     "" + 8_000_000,
                     client.call("EVAL", "return #string.rep('x', 8e6)", "0").toString());
@@ -557,7 +557,7 @@ final class SmallHeapIT {
     @Test
     void boundsTheTablesThatClientsFill() throws Exception {
         String large = "x".repeat(500_000);
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             for (int i = 0; i < 100; i++) {
                 assertEquals((long) i, client.call("EVAL", "local s = '" + large + "' return " + i, "0"));
             }

@@ -1,7 +1,7 @@
 package io.cairn.server.history;
 
 import io.cairn.platform.time.Clock;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.server.differential.Subject;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -29,8 +29,8 @@ final class Client implements AutoCloseable {
     private final int id;
     private final boolean onReplica;
     private final Clock clock;
-    private final RespClient connection;
-    private final RespClient invalidations; // the target of REDIRECT
+    private final RemoteSubject connection;
+    private final RemoteSubject invalidations; // the target of REDIRECT
     private final String invalidationsId;
     private ClientCache cache = new ClientCache(ClientCache.Options.OFF);
 
@@ -38,8 +38,8 @@ final class Client implements AutoCloseable {
         this.clock = clock;
         this.id = id;
         this.onReplica = onReplica;
-        this.connection = new RespClient(port);
-        this.invalidations = new RespClient(port);
+        this.connection = new RemoteSubject(port);
+        this.invalidations = new RemoteSubject(port);
         connection.call("HELLO", "3");
         invalidations.call("HELLO", "3");
         this.invalidationsId = invalidations.call("CLIENT", "ID").toString();
@@ -163,9 +163,9 @@ final class Client implements AutoCloseable {
     }
 
     /** Returns the next reply, after the cache has processed the invalidations before it. */
-    private Object reply(RespClient from) {
+    private Object reply(RemoteSubject from) {
         Object message = from.next();
-        while (RespClient.isPush(message)) {
+        while (RemoteSubject.isPush(message)) {
             Object keys = ((List<?>) message).get(1);
             if (keys.equals(Subject.NIL)) {
                 cache.invalidateAll();
@@ -180,7 +180,7 @@ final class Client implements AutoCloseable {
     /** Returns what is still cached once the invalidations that the server has sent so far have arrived. */
     List<ClientCache.Entry> cached() {
         if (cache.options().mode() != ClientCache.Mode.OFF) {
-            RespClient receiver = cache.options().isRedirected() ? invalidations : connection;
+            RemoteSubject receiver = cache.options().isRedirected() ? invalidations : connection;
             receiver.send(List.<String[]>of(new String[] {"PING"}));
             reply(receiver);
         }

@@ -1,7 +1,7 @@
 package io.cairn.server.history;
 
 import io.cairn.platform.time.Clock;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.server.history.Workload.Feature;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
@@ -82,8 +82,8 @@ final class HistoryIT {
         try (SlowReads slow = new SlowReads(seed);
                 RunningServer primary = RunningServer.start(faults.clock(), faults, directives.toArray(String[]::new));
                 RunningServer replica = RunningServer.start(faults.clock(), faults, directives.toArray(String[]::new));
-                RespClient toPrimary = new RespClient(primary.port());
-                RespClient toReplica = new RespClient(replica.port());
+                RemoteSubject toPrimary = new RemoteSubject(primary.port());
+                RemoteSubject toReplica = new RemoteSubject(replica.port());
                 Rounds rounds = new Rounds(primary.port(), faults.clock())) {
             toReplica.call("REPLICAOF", "127.0.0.1", "" + primary.port());
             rounds.addReplica(replica.port());
@@ -105,7 +105,11 @@ final class HistoryIT {
     }
 
     private record Nodes(
-            RunningServer primary, RunningServer replica, RespClient toPrimary, RespClient toReplica, Faults faults) {
+            RunningServer primary,
+            RunningServer replica,
+            RemoteSubject toPrimary,
+            RemoteSubject toReplica,
+            Faults faults) {
         /** Waits until the replica has applied all that the primary has written. */
         void awaitReplica() throws IOException {
             long offset = primary.context().keyspace().state().offset();

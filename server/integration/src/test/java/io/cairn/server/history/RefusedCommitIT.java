@@ -2,7 +2,7 @@ package io.cairn.server.history;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
@@ -15,7 +15,7 @@ final class RefusedCommitIT {
     void undoesTheSelectOfATransaction() throws IOException {
         Faults faults = new Faults();
         try (RunningServer server = RunningServer.start(faults, "--engine", "memory");
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             client.call("SET", "k", "zero");
             faults.set(0, 100, 0);
             List<Object> replies = client.pipeline(Stream.of("MULTI", "SELECT 1", "SET j one", "EXEC", "GET k")

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the commands with which operators and their tools query statistics, latencies and modules. */
 final class OperatorsIT {
-    private static String info(RespClient client, String... sections) {
+    private static String info(RemoteSubject client, String... sections) {
         List<String> call = new ArrayList<>(List.of("INFO"));
         call.addAll(List.of(sections));
         return client.call(call.toArray(String[]::new)).toString();
@@ -41,7 +41,7 @@ final class OperatorsIT {
     @Test
     void countsKeyspaceHitsAndMisses() throws IOException {
         try (RunningServer server = RunningServer.start();
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             client.call("SET", "k", "v");
             client.call("GET", "k");
             client.call("MGET", "k", "none", "neither");
@@ -101,7 +101,7 @@ final class OperatorsIT {
     @Test
     void reportsCommandLatencies() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             client.call("SET", "k", "v");
             client.call("DEBUG", "SLEEP", "0.01");
             Map<String, String> latencies = fields(info(client, "latencystats"));
@@ -124,10 +124,10 @@ final class OperatorsIT {
     void latencyMonitorRecordsSlowCommands() throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory();
-                RespClient theirs = new RespClient(peer.port());
-                RespClient ours = new RespClient(server.port())) {
+                RemoteSubject theirs = new RemoteSubject(peer.port());
+                RemoteSubject ours = new RemoteSubject(server.port())) {
             List<List<?>> latest = new ArrayList<>();
-            for (RespClient client : List.of(theirs, ours)) {
+            for (RemoteSubject client : List.of(theirs, ours)) {
                 assertEquals(List.of(), client.call("LATENCY", "LATEST"));
                 client.call("CONFIG", "SET", "latency-monitor-threshold", "20");
                 client.call("DEBUG", "SLEEP", "0.03");

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
@@ -29,7 +29,7 @@ final class SecretsIT {
             "CONFIG SET requirepass \"\"");
 
     private static List<Object> slowLog(int port) throws IOException {
-        try (RespClient client = new RespClient(port)) {
+        try (RemoteSubject client = new RemoteSubject(port)) {
             client.call("CONFIG", "SET", "slowlog-log-slower-than", "0");
             client.call("SLOWLOG", "RESET");
             CALLS.forEach(call -> client.call(call.replace("\"\"", "").split(" ", -1)));
@@ -53,7 +53,7 @@ final class SecretsIT {
     @Test
     void areHiddenInCallsThatAreRefused() throws IOException {
         try (RunningServer server = RunningServer.inMemory();
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             client.call("CONFIG", "SET", "slowlog-log-slower-than", "0");
             client.call("AUTH", "default", "secret", "secret");
             client.call("CONFIG", "SET", "requirepas", "secret");

@@ -12,6 +12,7 @@ import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.ScriptedPrimary;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -53,10 +54,11 @@ class JsonDialectIT {
     }
 
     /** Sends each write on a key of its own. */
-    private static void sendWrites(ScriptedJsonPrimary primary, String prefix) throws IOException {
+    private static void sendWrites(ScriptedPrimary primary, String prefix) throws IOException {
         for (int i = 0; i < WRITES.size(); i++) {
-            primary.send("JSON.SET " + prefix + i + " $ " + WRITES.get(i).document());
-            primary.send("JSON." + WRITES.get(i).command().replace(" k ", " " + prefix + i + " "));
+            JsonPeers.send(
+                    primary, "JSON.SET " + prefix + i + " $ " + WRITES.get(i).document());
+            JsonPeers.send(primary, "JSON." + WRITES.get(i).command().replace(" k ", " " + prefix + i + " "));
         }
     }
 
@@ -77,7 +79,7 @@ class JsonDialectIT {
         return Await.field(client.text("INFO"), name);
     }
 
-    private static void awaitApplied(ScriptedJsonPrimary primary, RespClient client) throws IOException {
+    private static void awaitApplied(ScriptedPrimary primary, RespClient client) throws IOException {
         Await.awaitInfo(client, "slave_repl_offset:" + primary.offset() + "\r");
     }
 
@@ -89,12 +91,12 @@ class JsonDialectIT {
     @Test
     void keepsTheDialectOfRedisWhereverItsStreamGoes() throws IOException {
         Path archive = path.resolve("archive");
-        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
+        try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary.port(), "--engine", "memory", "--appendfsync", "always");
                 RespClient client = new RespClient(replica.port())) {
-            primary.acceptAsRedis(80604, ID);
-            primary.send("JSON.MSET a $ [1] b $ [1] a $ [2]");
-            primary.send("JSON.NUMINCRBY a $[-1] 1");
+            JsonPeers.acceptAsRedis(primary, 80604, ID);
+            JsonPeers.send(primary, "JSON.MSET a $ [1] b $ [1] a $ [2]");
+            JsonPeers.send(primary, "JSON.NUMINCRBY a $[-1] 1");
             awaitApplied(primary, client);
             assertTrue(current(replica).startsWith("cairn 2 "), "release 1.1 can still open it");
             try (RunningServer chained = replicaOf(replica.port(), "--archive-dir", archive.toString());
@@ -105,7 +107,7 @@ class JsonDialectIT {
                         () -> CommandRun.of("backup", "take", "-p", chained.port())
                                         .status()
                                 == 0);
-                primary.send("JSON.SET rounded $ [0.123456789] FPHA FP16");
+                JsonPeers.send(primary, "JSON.SET rounded $ [0.123456789] FPHA FP16");
                 sendWrites(primary, "redis");
                 awaitApplied(primary, client);
                 awaitApplied(primary, copy);
@@ -118,7 +120,7 @@ class JsonDialectIT {
                 copy.succeed("REPLICAOF", "NO", "ONE");
                 assertTrue(current(chained).endsWith(":redis," + primary.offset() + ":cairn-1.1"), current(chained));
                 copy.succeed("SET", "promoted", "yes");
-                primary.send("SET lost yes");
+                JsonPeers.send(primary, "SET lost yes");
                 awaitApplied(primary, client);
                 client.succeed("REPLICAOF", "127.0.0.1", chained.port());
                 Await.await("the rollback", () -> client.call("GET", "promoted") != null);
@@ -154,26 +156,26 @@ class JsonDialectIT {
 
     @Test
     void followsEachPrimaryInItsDialectOrReportsADivergence() throws IOException {
-        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
+        try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary.port());
                 RespClient client = new RespClient(replica.port())) {
-            primary.acceptAsRedis(80400, ID);
+            JsonPeers.acceptAsRedis(primary, 80400, ID);
             sendWrites(primary, "early");
             awaitApplied(primary, client);
             assertEquals(WRITES.stream().map(Write::early).toList(), documents(client, "early"));
             assertEquals("", field(client, "diverged_command"));
 
             // Release 1.1 may have followed the same Redis, with other results.
-            assertEquals(List.of("PSYNC", "?", "-1"), primary.acceptAsRelease11(ID));
+            assertEquals(List.of("PSYNC", "?", "-1"), JsonPeers.acceptAsRelease11(primary, ID));
             sendWrites(primary, "cairn");
             Await.await("the second snapshot", () -> client.call("JSON.GET", "cairn0") != null);
             awaitApplied(primary, client);
             assertEquals(WRITES.stream().map(Write::cairn).toList(), documents(client, "cairn"));
             assertTrue(current(replica).startsWith("cairn 2 "), current(replica));
 
-            primary.accept(false, "b".repeat(40)); // It refuses INFO.
-            primary.send("JSON.SET agreed $ [[1],[2,3]]");
-            primary.send("JSON.DEL agreed $[?@[*]==1]");
+            JsonPeers.accept(primary, false, "b".repeat(40)); // It refuses INFO.
+            JsonPeers.send(primary, "JSON.SET agreed $ [[1],[2,3]]");
+            JsonPeers.send(primary, "JSON.DEL agreed $[?@[*]==1]");
             Await.await("the third snapshot", () -> client.call("JSON.GET", "agreed") != null);
             awaitApplied(primary, client);
             assertEquals("", field(client, "diverged_command"));
@@ -188,35 +190,35 @@ class JsonDialectIT {
     /** The history of the replaced WAL would make the replica discard the snapshot at its next connection. */
     @Test
     void forgetsTheDialectsWhenASnapshotIsInstalled() throws IOException {
-        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
+        try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary.port());
                 RespClient client = new RespClient(replica.port())) {
-            primary.acceptAsRedis(80604, ID);
+            JsonPeers.acceptAsRedis(primary, 80604, ID);
             sendWrites(primary, "redis");
             awaitApplied(primary, client);
             assertTrue(current(replica).startsWith("cairn 3 "), current(replica));
-            assertEquals(List.of("PSYNC", "?", "-1"), primary.acceptAsIdleRelease11(ID, 5000));
+            assertEquals(List.of("PSYNC", "?", "-1"), JsonPeers.acceptAsIdleRelease11(primary, ID, 5000));
             awaitApplied(primary, client);
             assertTrue(current(replica).startsWith("cairn 2 "), current(replica));
-            assertEquals(List.of("PSYNC", ID, "5001"), primary.acceptAsRelease11(ID));
+            assertEquals(List.of("PSYNC", ID, "5001"), JsonPeers.acceptAsRelease11(primary, ID));
         }
     }
 
     @Test
     void archivesTheRestOfAReplacedWalInItsOwnDialect() throws IOException {
         Path archive = path.resolve("archive");
-        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
+        try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica =
                         replicaOf(primary.port(), "--archive-dir", archive.toString(), "--archive-timeout", "0");
                 RespClient client = new RespClient(replica.port())) {
-            primary.acceptAsRedis(80604, ID);
+            JsonPeers.acceptAsRedis(primary, 80604, ID);
             awaitApplied(primary, client);
             Await.await(
                     "a base backup",
                     () -> CommandRun.of("backup", "take", "-p", replica.port()).status() == 0);
             sendWrites(primary, "redis");
             awaitApplied(primary, client);
-            primary.acceptAsIdleRelease11("b".repeat(40), 5000);
+            JsonPeers.acceptAsIdleRelease11(primary, "b".repeat(40), 5000);
             awaitApplied(primary, client);
             Await.await("the flush", () -> !(client.call("BACKUP", "FLUSH") instanceof RespClient.Failure));
         }
@@ -228,14 +230,14 @@ class JsonDialectIT {
     void ignoresARegularExpressionOnAScalarThatRedisDoesNotTest() throws IOException {
         String document = "{`name`:`Zo\\u00eb`,`tags`:[`x`,`y`]}";
         String filter = "$.*[?(@=~'\\bx')]";
-        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
+        try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary.port());
                 RespClient client = new RespClient(replica.port());
                 RunningServer chained = replicaOf(replica.port());
                 RespClient copy = new RespClient(chained.port())) {
-            primary.acceptAsRedis(80604, ID);
-            primary.send("JSON.SET k $ " + document);
-            primary.send("JSON.DEL k " + filter);
+            JsonPeers.acceptAsRedis(primary, 80604, ID);
+            JsonPeers.send(primary, "JSON.SET k $ " + document);
+            JsonPeers.send(primary, "JSON.DEL k " + filter);
             awaitApplied(primary, client);
             assertEquals("", field(client, "diverged_command"));
             assertEquals("[\"y\"]", client.text("JSON.GET", "k", "tags"));
@@ -278,11 +280,11 @@ class JsonDialectIT {
 
     @Test
     void followsRedisWithoutAWal() throws IOException {
-        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
+        try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary.port(), "--engine", "memory", "--wal", "no");
                 RespClient client = new RespClient(replica.port())) {
-            primary.acceptAsRedis(80800, ID);
-            primary.send("JSON.SET rounded $ [0.123456789] FPHA FP16");
+            JsonPeers.acceptAsRedis(primary, 80800, ID);
+            JsonPeers.send(primary, "JSON.SET rounded $ [0.123456789] FPHA FP16");
             sendWrites(primary, "redis");
             awaitApplied(primary, client);
             assertAsRedis(client);
@@ -291,24 +293,24 @@ class JsonDialectIT {
 
     @Test
     void sendsRelease11NoCommandThatItCouldMisread() throws IOException {
-        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
+        try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary.port());
                 RespClient client = new RespClient(replica.port());
                 Socket earlier = new Socket(InetAddress.getLoopbackAddress(), replica.port());
                 RawClient again = replica.connect()) {
-            primary.acceptAsRedis(80604, ID);
+            JsonPeers.acceptAsRedis(primary, 80604, ID);
             awaitApplied(primary, client);
             String[] hello = {"REPLCONF", "capa", "types:7", "capa", "former-ids"};
             String psync = RawClient.request("PSYNC", ID, Long.toString(primary.offset() + 1));
             earlier.setSoTimeout(Await.PATIENCE_MILLIS);
             earlier.getOutputStream().write((RawClient.request(hello) + psync).getBytes(StandardCharsets.US_ASCII));
             Await.awaitInfo(client, "state=online");
-            primary.send("JSON.SET k $ [[1,2]]");
+            JsonPeers.send(primary, "JSON.SET k $ [[1,2]]");
             StringBuilder received = new StringBuilder();
             while (received.indexOf("[[1,2]]") < 0) {
                 received.append((char) earlier.getInputStream().read());
             }
-            primary.send("JSON.DEL k $[?@[*]!=1]");
+            JsonPeers.send(primary, "JSON.DEL k $[?@[*]!=1]");
             assertEquals("\r\n", new String(earlier.getInputStream().readAllBytes(), StandardCharsets.US_ASCII));
             awaitApplied(primary, client);
             again.call(hello);

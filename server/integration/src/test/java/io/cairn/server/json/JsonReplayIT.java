@@ -10,6 +10,7 @@ import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.FlushGate;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.ScriptedPrimary;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,11 +52,11 @@ class JsonReplayIT {
     @TempDir
     private Path path;
 
-    private static RunningServer replicaOf(ScriptedJsonPrimary primary) throws IOException {
+    private static RunningServer replicaOf(ScriptedPrimary primary) throws IOException {
         return replicaOf(primary, StepObserver.NONE);
     }
 
-    private static RunningServer replicaOf(ScriptedJsonPrimary primary, StepObserver steps) throws IOException {
+    private static RunningServer replicaOf(ScriptedPrimary primary, StepObserver steps) throws IOException {
         return RunningServer.start(
                 steps,
                 "--replicaof",
@@ -68,9 +69,9 @@ class JsonReplayIT {
     }
 
     /** Waits until the replica has applied all commands, and returns the name of the first that diverged. */
-    private static String awaitApplied(ScriptedJsonPrimary primary, RespClient client) throws IOException {
+    private static String awaitApplied(ScriptedPrimary primary, RespClient client) throws IOException {
         String marker = Long.toString(primary.offset());
-        primary.send("SET marker " + marker);
+        JsonPeers.send(primary, "SET marker " + marker);
         Await.await(
                 "the stream",
                 () -> client.call("GET", "marker") instanceof byte[]
@@ -80,28 +81,28 @@ class JsonReplayIT {
 
     @Test
     void followsRedisBeyondTheLimitsForClients() throws IOException {
-        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
+        try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary);
                 RespClient client = new RespClient(replica.port())) {
-            primary.accept(false, ID);
-            primary.send("JSON.ARRAPPEND saved $ 2");
+            JsonPeers.accept(primary, false, ID);
+            JsonPeers.send(primary, "JSON.ARRAPPEND saved $ 2");
             for (String command : DIFFERENT) {
-                primary.send(RESET);
-                primary.send(command);
+                JsonPeers.send(primary, RESET);
+                JsonPeers.send(primary, command);
             }
-            primary.send("JSON.SET deep $ " + "[".repeat(3000) + "]".repeat(3000));
-            primary.send("JSON.ARRAPPEND deep $" + "[0]".repeat(299) + " `" + "x".repeat(20_000) + "`");
-            primary.send("JSON.SET slow $ [[[[[[[[[[[[1]]]]]]]]]]]]");
-            primary.send("JSON.DEL slow $" + "[0,0,0,0]".repeat(12) + ".x");
+            JsonPeers.send(primary, "JSON.SET deep $ " + "[".repeat(3000) + "]".repeat(3000));
+            JsonPeers.send(primary, "JSON.ARRAPPEND deep $" + "[0]".repeat(299) + " `" + "x".repeat(20_000) + "`");
+            JsonPeers.send(primary, "JSON.SET slow $ [[[[[[[[[[[[1]]]]]]]]]]]]");
+            JsonPeers.send(primary, "JSON.DEL slow $" + "[0,0,0,0]".repeat(12) + ".x");
             assertEquals("", awaitApplied(primary, client));
             assertEquals("[1,2]", client.text("JSON.GET", "saved"));
             assertEquals(26_003, client.text("JSON.GET", "deep").length());
 
-            primary.send("JSON.SET words $ [`\\u00e9`,`-`,`\\u00e9-`]");
-            primary.send("JSON.DEL words $[?@=~'^\\w$']");
+            JsonPeers.send(primary, "JSON.SET words $ [`\\u00e9`,`-`,`\\u00e9-`]");
+            JsonPeers.send(primary, "JSON.DEL words $[?@=~'^\\w$']");
             assertEquals("", awaitApplied(primary, client));
             assertEquals("\"-\"", client.text("JSON.GET", "words", "[0]"));
-            primary.send("JSON.DEL words $[?@=~'\\b-']");
+            JsonPeers.send(primary, "JSON.DEL words $[?@=~'\\b-']");
             assertEquals("json.del", awaitApplied(primary, client).toLowerCase(Locale.ROOT));
         }
     }
@@ -113,16 +114,16 @@ class JsonReplayIT {
         String up = "]".repeat(9000);
         String text = "`" + "x".repeat(20_000) + "`";
         String expected = ("{`a`:[" + down + "{`n`:2,`s`:" + text + ",`b`:[3]}" + up + "],`n`:6}").replace('`', '"');
-        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
+        try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary);
                 RespClient client = new RespClient(replica.port())) {
-            primary.acceptAsRelease11(ID);
+            JsonPeers.acceptAsRelease11(primary, ID);
             String bottom = "{`n`:1,`x`:0,`b`:[0,1,2],`s`:" + text + "}";
-            primary.send("JSON.SET deep $ {`a`:[" + down + bottom + up + "],`x`:0,`n`:5}");
-            primary.send("JSON.NUMINCRBY deep $..n 1");
-            primary.send("JSON.DEL deep $..x");
-            primary.send("JSON.NUMINCRBY deep $..b[1,1] 1");
-            primary.send("JSON.DEL deep $..b[0,2]");
+            JsonPeers.send(primary, "JSON.SET deep $ {`a`:[" + down + bottom + up + "],`x`:0,`n`:5}");
+            JsonPeers.send(primary, "JSON.NUMINCRBY deep $..n 1");
+            JsonPeers.send(primary, "JSON.DEL deep $..x");
+            JsonPeers.send(primary, "JSON.NUMINCRBY deep $..b[1,1] 1");
+            JsonPeers.send(primary, "JSON.DEL deep $..b[0,2]");
             assertEquals("", awaitApplied(primary, client));
             assertEquals(expected, client.text("JSON.GET", "deep"));
             LiveDirectory.copy(replica.directory(), path.resolve("killed"));
@@ -136,13 +137,13 @@ class JsonReplayIT {
 
     @Test
     void popsTheLastElementIfRedisSendsAnInvalidIndex() throws IOException {
-        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
+        try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary);
                 RespClient client = new RespClient(replica.port())) {
-            primary.accept(false, ID);
-            primary.send("JSON.SET k $ [1,2,3,4]");
-            primary.send("JSON.ARRPOP k $ first");
-            primary.send("JSON.ARRPOP k $ 0 ignored");
+            JsonPeers.accept(primary, false, ID);
+            JsonPeers.send(primary, "JSON.SET k $ [1,2,3,4]");
+            JsonPeers.send(primary, "JSON.ARRPOP k $ first");
+            JsonPeers.send(primary, "JSON.ARRPOP k $ 0 ignored");
             assertEquals("", awaitApplied(primary, client));
             assertEquals("[2,3]", client.text("JSON.GET", "k"));
         }
@@ -151,14 +152,14 @@ class JsonReplayIT {
     /** The first expression shows that the limit for clients does not apply. The second would take gigabytes. */
     @Test
     void stopsAtARegularExpressionThatExceedsTheHeap() throws IOException {
-        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
+        try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary);
                 RespClient client = new RespClient(replica.port())) {
-            primary.accept(false, ID);
-            primary.send("JSON.SET k $ [`a`,`b`]");
-            primary.send("JSON.DEL k $[?@=~'a|" + "x".repeat(5000) + "']");
+            JsonPeers.accept(primary, false, ID);
+            JsonPeers.send(primary, "JSON.SET k $ [`a`,`b`]");
+            JsonPeers.send(primary, "JSON.DEL k $[?@=~'a|" + "x".repeat(5000) + "']");
             assertEquals("", awaitApplied(primary, client));
-            primary.send("JSON.DEL k $[?@=~'" + "(\\w)".repeat(200_000) + "']");
+            JsonPeers.send(primary, "JSON.DEL k $[?@=~'" + "(\\w)".repeat(200_000) + "']");
             Await.awaitInfo(client, "MB of heap: raise memory-budget");
             assertEquals("[\"b\"]", client.text("JSON.GET", "k"));
         }
@@ -167,12 +168,12 @@ class JsonReplayIT {
     /** A bracket in a long class must not hide that the repetitions multiply to a billion. */
     @Test
     void reportsARegularExpressionThatIsTooLargeForRedis() throws IOException {
-        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
+        try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary);
                 RespClient client = new RespClient(replica.port())) {
-            primary.accept(false, ID);
-            primary.send("JSON.SET k $ [`a`]");
-            primary.send("JSON.DEL k $[?@=~'[" + "a".repeat(3000) + "[]((a{999}){999}){999}']");
+            JsonPeers.accept(primary, false, ID);
+            JsonPeers.send(primary, "JSON.SET k $ [`a`]");
+            JsonPeers.send(primary, "JSON.DEL k $[?@=~'[" + "a".repeat(3000) + "[]((a{999}){999}){999}']");
             assertEquals("json.del", awaitApplied(primary, client).toLowerCase(Locale.ROOT));
         }
     }
@@ -180,24 +181,24 @@ class JsonReplayIT {
     @Test
     void reportsTheCommandsThatValkeyExecutesDifferently() throws IOException {
         FlushGate flushes = new FlushGate();
-        try (ScriptedJsonPrimary primary = new ScriptedJsonPrimary();
+        try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary, flushes);
                 RespClient client = new RespClient(replica.port());
                 flushes) {
-            primary.accept(true, ID);
+            JsonPeers.accept(primary, true, ID);
             for (String command : ALIKE) {
-                primary.send(RESET);
-                primary.send(command);
+                JsonPeers.send(primary, RESET);
+                JsonPeers.send(primary, command);
             }
-            primary.send("JSON.SET flag . true");
-            primary.send("JSON.TOGGLE flag");
+            JsonPeers.send(primary, "JSON.SET flag . true");
+            JsonPeers.send(primary, "JSON.TOGGLE flag");
             assertEquals("", awaitApplied(primary, client));
             assertEquals("false", client.text("JSON.GET", "flag"));
             flushes.hold(); // recovery would begin after the commands that a flush has covered
             int reported = 0;
             for (String command : DIFFERENT) {
-                primary.send(RESET);
-                primary.send(command);
+                JsonPeers.send(primary, RESET);
+                JsonPeers.send(primary, command);
                 assertEquals("json.clear", awaitApplied(primary, client).toLowerCase(Locale.ROOT));
                 assertEquals(
                         ++reported, replica.context().keyspace().divergence().errors(), command);

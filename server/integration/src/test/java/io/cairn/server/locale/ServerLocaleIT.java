@@ -7,10 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.cairn.server.Main;
-import io.cairn.server.persistence.BadDisk;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Processes;
 import io.cairn.testing.Tier;
+import io.cairn.testing.nodes.FaultyDisk;
+import io.cairn.testing.nodes.FaultyDisk.Call;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
@@ -38,8 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * One process goes through all the faults, because its start takes longer than they do.
  */
 final class ServerLocaleIT {
-    private static final int EIO = 5;
-    private static final int ENOSPC = 28;
+
     private static final String TASK_FAILED = "background task failed";
 
     /** It exceeds every disk, so that the server lowers it. */
@@ -50,7 +50,7 @@ final class ServerLocaleIT {
 
     private Path data;
     private Path output;
-    private BadDisk disk;
+    private FaultyDisk disk;
     private Process process;
 
     static Stream<Arguments> servers() {
@@ -69,7 +69,7 @@ final class ServerLocaleIT {
     void prepare() throws Exception {
         data = directory.resolve("data");
         output = directory.resolve("output");
-        disk = BadDisk.compile(directory);
+        disk = new FaultyDisk(directory.resolve("data"), directory);
     }
 
     @AfterEach
@@ -82,7 +82,7 @@ final class ServerLocaleIT {
     @ParameterizedTest(name = "{0}, embedded: {1}")
     @MethodSource("servers")
     void startsAndRecognizesDiskFaults(SystemLocale locale, boolean isEmbedded) throws Exception {
-        disk.inject("buffered", "");
+        disk.refuseDirectIo();
         try (RespClient client = new RespClient(start(locale, isEmbedded))) {
             fill(client);
             checkOptionsOfRocksDb();
@@ -161,24 +161,24 @@ final class ServerLocaleIT {
     }
 
     private void checkScrubWithoutDirectIo(RespClient client) throws IOException {
-        Path expected = disk.inject("direct-expected", "");
+        int refused = disk.refusedSstFiles();
         client.succeed("SCRUB");
         awaitQuietly(
                 "the scrub ends", () -> !persistence(client, "scrub_last_time").equals("0"));
-        assertFalse(Files.exists(expected), "the scrub has not tried direct I/O");
+        assertTrue(disk.refusedSstFiles() > refused, "the scrub has not tried direct I/O");
         assertEquals("0", persistence(client, "corrupt_files"));
     }
 
     /** A save that fails for any other reason stops the writes, including the deletions that would free space. */
     private void checkSaveOnAFullDisk(RespClient client) throws IOException {
         client.succeed("CONFIG", "SET", "save", "3600 1000000", "stop-writes-on-bgsave-error", "yes");
-        Path fault = disk.inject("refuses", ENOSPC + " .rdb");
+        disk.failFiles(Call.WRITE, ".rdb", FaultyDisk.ENOSPC);
         client.succeed("BGSAVE");
         Await.awaitText("dump file could not be written", this::log);
         Await.awaitInfo(client, "rdb_last_bgsave_status:err");
         assertFalse(log().contains("No space left on device"), "the message is not translated");
         assertEquals(1L, client.call("DEL", "key0"));
-        Files.delete(fault);
+        disk.healFiles();
         client.succeed("CONFIG", "SET", "save", "");
     }
 
@@ -186,7 +186,7 @@ final class ServerLocaleIT {
         Path largest = files(".*/store/\\d+\\.sst")
                 .max(Comparator.comparingLong(file -> file.toFile().length()))
                 .orElseThrow();
-        disk.inject("unreadable", EIO + " " + data.relativize(largest));
+        disk.loseFirstSector(data.relativize(largest).toString());
         client.succeed("SCRUB");
         Await.await("the scrub reports the file or fails", () -> {
             assertFalse(log().contains(TASK_FAILED), log());

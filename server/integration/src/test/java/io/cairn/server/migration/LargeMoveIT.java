@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.server.differential.Peer;
-import io.cairn.testing.server.DelayingProxy;
+import io.cairn.testing.nodes.Relay;
 import io.cairn.testing.server.FixedCluster;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
@@ -269,7 +269,7 @@ final class LargeMoveIT {
         FixedCluster cluster = new FixedCluster();
         try (RunningServer one = source(cluster);
                 RunningServer other = target();
-                DelayingProxy road = new DelayingProxy(other.port());
+                Relay relay = Relay.delaying(other.port());
                 RawClient wire = one.connect();
                 RawClient there = other.connect();
                 RawClient observer = other.connect()) {
@@ -296,10 +296,11 @@ final class LargeMoveIT {
                 int before = writer.written;
                 // A new connection is set up under the key's lock, so only the replies to chunks may wait for a write.
                 String withoutChunks = ":" + moved + "\r\n";
-                road.passesWhile(() -> writer.written > before
+                relay.passesWhile(() -> writer.written > before
                         || !writer.isAlive()
                         || observer.call("DBSIZE").equals(withoutChunks));
-                assertEquals("+OK\r\n", wire.call("MIGRATE", "127.0.0.1", road.port(), "{a}" + key, "0", "60000"));
+                assertEquals(
+                        "+OK\r\n", wire.call("MIGRATE", "127.0.0.1", "" + relay.port(), "{a}" + key, "0", "60000"));
                 writer.join();
                 assertTrue(writer.last.startsWith("-ASK "), writer.last);
                 assertTrue(writer.written > before, () -> "nobody wrote to " + key);
@@ -443,7 +444,7 @@ final class LargeMoveIT {
         FixedCluster cluster = new FixedCluster();
         try (RunningServer one = source(cluster);
                 RunningServer other = target();
-                DelayingProxy road = new DelayingProxy(other.port());
+                Relay relay = Relay.delaying(other.port());
                 RawClient wire = one.connect();
                 RawClient there = other.connect()) {
             for (String stream : Consumer.STREAMS) {
@@ -465,10 +466,11 @@ final class LargeMoveIT {
                 Thread.onSpinWait();
             }
             int before = consumers.stream().mapToInt(consumer -> consumer.done).sum();
-            road.passesWhile(
+            relay.passesWhile(
                     () -> consumers.stream().mapToInt(consumer -> consumer.done).sum() > before
                             || consumers.stream().noneMatch(Thread::isAlive));
-            assertEquals("+OK\r\n", wire.call("MIGRATE", "127.0.0.1", road.port(), Consumer.STREAMS[0], "0", "60000"));
+            assertEquals(
+                    "+OK\r\n", wire.call("MIGRATE", "127.0.0.1", "" + relay.port(), Consumer.STREAMS[0], "0", "60000"));
             for (Consumer consumer : consumers) {
                 consumer.join();
                 assertTrue(consumer.last.startsWith("-ASK "), consumer.last);

@@ -5,7 +5,7 @@ import static io.cairn.testing.peer.Await.awaitText;
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Families;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
 import io.cairn.testing.server.RunningServer;
@@ -52,7 +52,7 @@ final class AppendOnlyFilesIT {
             copy(peer.directory().resolve("appendonlydir"), data.resolve("appendonlydir"));
             try (RunningServer server = RunningServer.start(
                             "--engine", engine, "--dir", data.toString(), "--appendfilename", "the file.aof");
-                    RespClient client = new RespClient(server.port())) {
+                    RemoteSubject client = new RemoteSubject(server.port())) {
                 new Differential(peer, peer, seed).compareReplica(client);
             }
         }

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.Main;
+import io.cairn.testing.nodes.FaultyDisk;
+import io.cairn.testing.nodes.FaultyDisk.Call;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RedisProcess;
@@ -13,7 +15,6 @@ import io.cairn.testing.server.JavaCommand;
 import io.cairn.testing.server.RawClient;
 import java.io.EOFException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,21 +24,21 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests reads, writes and syncs that fail or hang on a {@link BadDisk} until the fault is cleared. */
+/** Tests reads, writes and syncs that fail or hang on a {@link FaultyDisk} until the fault is cleared. */
 final class BadDiskIT {
     private static final int KEYS = 20_000;
 
     @TempDir
     private Path directory;
 
-    private BadDisk disk;
+    private FaultyDisk disk;
     private Process process;
     private int port;
 
     @BeforeEach
     void startWithAllOnDisk() throws Exception {
-        disk = BadDisk.compile(directory);
-        Files.createDirectories(directory.resolve("data"));
+        disk = new FaultyDisk(directory.resolve("data"), directory);
+
         start();
         try (RawClient wire = connect()) {
             for (int i = 0; i < KEYS; i += 100) {
@@ -101,7 +102,7 @@ final class BadDiskIT {
             // The new replication ID is flushed soon after a start, and a flush that cannot read its file stops writes.
             Await.awaitText("pending_rows:0\r\n", () -> wire.call("INFO", "everything"));
             assertEquals("+OK\r\n", wire.call("SET", "hot", "1"));
-            Path fails = disk.inject("fails", "");
+            disk.failFiles(Call.READ, ".sst", FaultyDisk.EIO);
             int errors = 0;
             for (int key = 0; key < KEYS; key += 100) {
                 String reply = wire.call("GET", "key" + key);
@@ -117,7 +118,7 @@ final class BadDiskIT {
             String written = wire.call("APPEND", "key7050", "more");
             assertTrue(written.startsWith("-ERR "), written);
 
-            Files.delete(fails);
+            disk.healFiles();
             for (int key = 0; key < KEYS; key += 50) {
                 assertEquals(bulk(value(key)), wire.call("GET", "key" + key));
             }
@@ -130,7 +131,7 @@ final class BadDiskIT {
         try (RawClient cold = connect();
                 RawClient hot = connect()) {
             assertEquals("+OK\r\n", hot.call("SET", "hot", "1"));
-            Path hangs = disk.inject("hangs", "");
+            disk.failFiles(Call.READ, ".sst", FaultyDisk.HANGS);
             String[] keys = {"key77", "key5077", "key9077", "key12077", "key15077", "key18077"};
             for (String key : keys) {
                 cold.send(RawClient.request("GET", key));
@@ -140,7 +141,7 @@ final class BadDiskIT {
                 assertEquals("+OK\r\n", hot.call("SET", "hot", "1"));
             }
             assertFalse(cold.isAnswered(), "the disk has not answered");
-            Files.delete(hangs);
+            disk.healFiles();
             for (String key : keys) {
                 assertEquals(bulk(value(Integer.parseInt(key.substring(3)))), cold.reply());
             }
@@ -156,9 +157,9 @@ final class BadDiskIT {
                 RespClient here = new RespClient(port)) {
             there.succeed("REPLICAOF", "127.0.0.1", Integer.toString(port));
             Await.awaitInfo(there, "master_link_status:up");
-            refuseAndAccept("refuses", "122 /store/", "Disk quota exceeded", acknowledged);
-            refuseAndAccept("refuses", "122 /wal/", "Disk quota exceeded", acknowledged);
-            refuseAndAccept("unsynced", "5 /wal/", "Input/output error", acknowledged);
+            refuseAndAccept(Call.WRITE, "/store/", FaultyDisk.EDQUOT, "Disk quota exceeded", acknowledged);
+            refuseAndAccept(Call.WRITE, "/wal/", FaultyDisk.EDQUOT, "Disk quota exceeded", acknowledged);
+            refuseAndAccept(Call.SYNC, "/wal/", FaultyDisk.EIO, "Input/output error", acknowledged);
             Await.awaitInSync(here, there);
             assertEquals(here.succeed("DBSIZE"), there.succeed("DBSIZE"));
             Await.awaitInfo(here, "sync_full:1\r\n");
@@ -171,10 +172,11 @@ final class BadDiskIT {
     }
 
     /** Writes until that is refused, has the disk work again, and writes on. */
-    private void refuseAndAccept(String fault, String what, String named, List<Integer> acknowledged) throws Exception {
+    private void refuseAndAccept(Call call, String pathPart, int error, String named, List<Integer> acknowledged)
+            throws Exception {
         RawClient waiting = connect();
         assertEquals("+OK\r\n", waiting.call("SET", "hot", "1"));
-        Path told = disk.inject(fault, what);
+        disk.failFiles(call, pathPart, error);
         String refused = "";
         while (!refused.startsWith("-")) {
             try (RawClient wire = connect()) {
@@ -192,7 +194,7 @@ final class BadDiskIT {
         try (RawClient wire = connect()) {
             wire.await("persistence", "writes_refused:" + refused.strip().substring(1));
             requireAll(wire, List.of(77));
-            Files.delete(told);
+            disk.healFiles();
             Await.await(
                     "writes are accepted", () -> wire.call("SET", "hot", "1").equals("+OK\r\n"));
             for (int i = 0; i < 100; i++) {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -37,7 +37,7 @@ final class ExportIT {
         assertTrue(export.waitFor(60, TimeUnit.SECONDS), "does not end");
         assertEquals(0, export.exitValue(), Files.readString(directory.resolve("output")));
         try (Peer peer = Peer.startInstalled("--dir", directory.toString(), "--dbfilename", name);
-                RespClient client = new RespClient(peer.port())) {
+                RemoteSubject client = new RemoteSubject(peer.port())) {
             return List.of(client.call("DBSIZE"), client.call("FCALL", "f", "0"));
         }
     }

@@ -1,17 +1,16 @@
 package io.cairn.server.persistence;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.Main;
 import io.cairn.testing.Processes;
+import io.cairn.testing.nodes.FaultyDisk;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.JavaCommand;
 import io.cairn.testing.server.RawClient;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,9 +26,9 @@ final class NoDirectIoIT {
 
     @Test
     void compactsANewStoreAndAnExistingOne() throws Exception {
-        BadDisk disk = BadDisk.compile(directory);
-        disk.inject("buffered", "");
-        Path untried = disk.inject("direct-expected", "");
+        FaultyDisk disk = new FaultyDisk(directory.resolve("data"), directory);
+        disk.refuseDirectIo();
+
         for (String value : List.of("a".repeat(1000), "b".repeat(1000))) {
             int port = FreePort.find();
             Process server = start(disk, port);
@@ -40,10 +39,10 @@ final class NoDirectIoIT {
                 Processes.kill(server);
             }
         }
-        assertTrue(Files.exists(untried), "an SST file was opened for direct I/O");
+        assertEquals(0, disk.refusedSstFiles(), "an SST file was opened for direct I/O");
     }
 
-    private Process start(BadDisk disk, int port) throws Exception {
+    private Process start(FaultyDisk disk, int port) throws Exception {
         List<String> options = new ArrayList<>(List.of("--port", Integer.toString(port), "--bind", "127.0.0.1"));
         options.addAll(List.of("--dir", directory.resolve("data").toString(), "--min-free-disk-bytes", "0"));
         options.addAll(List.of("--rocksdb-write-buffer-bytes", "64kb", "--rocksdb-row-cache-bytes", "1"));

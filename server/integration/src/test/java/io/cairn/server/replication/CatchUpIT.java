@@ -9,10 +9,10 @@ import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.Presets;
 import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.Relay;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
-import io.cairn.testing.server.MeteredProxy;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -26,8 +26,8 @@ class CatchUpIT {
     final Testbed testbed = new Testbed();
 
     /** Puts a proxy in front of a node that has not been started. */
-    private MeteredProxy proxy(Node node) throws IOException {
-        MeteredProxy proxy = testbed.closeLater(new MeteredProxy(node.port()));
+    private Relay proxy(Node node) throws IOException {
+        Relay proxy = testbed.closeLater(Relay.metered(node.port()));
         proxy.forwardAll();
         node.route(new Node.Route("127.0.0.1", proxy.port(), node.busPort()));
         return proxy;
@@ -43,8 +43,7 @@ class CatchUpIT {
     }
 
     /** Restarts a replica after a backlog has been written, and lets it receive a quarter. */
-    private static void fallBehind(Node replica, Node primary, MeteredProxy proxy, String... directives)
-            throws IOException {
+    private static void fallBehind(Node replica, Node primary, Relay proxy, String... directives) throws IOException {
         replica.kill();
         writeBacklog(primary);
         proxy.forward(0);
@@ -57,7 +56,7 @@ class CatchUpIT {
     void replicaAndItsOwnReplicaAreNotReadyUntilTheyHaveCaughtUp() throws IOException {
         NodeGroup nodes = testbed.add(3, Program.IN_PROCESS, "--shutdown-timeout", "0");
         Node primary = nodes.get(0);
-        MeteredProxy proxy = proxy(primary);
+        Relay proxy = proxy(primary);
         String[] replicaOf = {"--replicaof", "127.0.0.1", "" + proxy.port()};
         primary.start();
         Node replica = nodes.get(1).start(replicaOf);
@@ -93,7 +92,7 @@ class CatchUpIT {
         NodeGroup nodes = testbed.add(4, Program.IN_PROCESS, Presets.cluster(1000, "--shutdown-timeout", "0"));
         Node primary = nodes.get(0); // it has the slot of {b}
         Node replica = nodes.get(3);
-        MeteredProxy proxy = proxy(primary);
+        Relay proxy = proxy(primary);
         primary.with("--cluster-announce-port", "" + proxy.port());
         Cluster.create(nodes.start(), 3);
         nodes.configure("cluster-replica-validity-factor", 1_000_000);
@@ -119,7 +118,7 @@ class CatchUpIT {
         NodeGroup nodes = testbed.add(2, Program.IN_PROCESS, Presets.cluster(2000, "--repl-timeout", "1000000"));
         Node primary = nodes.get(0);
         Node replica = nodes.get(1);
-        MeteredProxy proxy = proxy(primary);
+        Relay proxy = proxy(primary);
         primary.with("--cluster-announce-port", "" + proxy.port());
         Cluster.create(nodes.start(), 1);
 

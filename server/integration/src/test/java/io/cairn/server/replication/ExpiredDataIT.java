@@ -14,7 +14,7 @@ import io.cairn.engine.types.DataTypes;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Flag;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.snapshot.digest.KeyDigest;
 import io.cairn.snapshot.digest.KeyDigests;
 import io.cairn.testing.LiveDirectory;
@@ -63,7 +63,7 @@ final class ExpiredDataIT {
     private final AtomicLong wallMillis = new AtomicLong(START_MILLIS);
     private final RunningServer primary = start(wallMillis::get, "--hash-max-listpack-entries", "4");
     private final RunningServer replica = start(wallMillis::get, "--replicaof", "127.0.0.1", "" + primary.port());
-    private final RespClient client = new RespClient(primary.port());
+    private final RemoteSubject client = new RemoteSubject(primary.port());
     private final List<String> history = new ArrayList<>();
 
     @TempDir
@@ -170,7 +170,7 @@ final class ExpiredDataIT {
     @Test
     void slotRemovalHasTheSameEffectInRecovery() throws IOException {
         try (RunningServer node = start(wallMillis::get, clusterNode(directory.resolve("node")));
-                RespClient admin = new RespClient(node.port())) {
+                RemoteSubject admin = new RemoteSubject(node.port())) {
             admin.call("DEBUG", "SET-ACTIVE-EXPIRE", "0");
             admin.call("CONFIG", "SET", "cluster-require-full-coverage", "no");
             assertEquals("+OK", admin.call("CLUSTER", "ADDSLOTSRANGE", "0", "16383"));

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Relay;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
-import io.cairn.testing.server.MeteredProxy;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -95,7 +95,7 @@ class FullResyncIT {
     void aPromotionDeletesThePartialSnapshot() throws IOException {
         Node primary = node(0).start();
         Node replica = node(0).start();
-        try (MeteredProxy proxy = new MeteredProxy(primary.port())) {
+        try (Relay proxy = Relay.metered(primary.port())) {
             fill(primary);
             replica.call("REPLICAOF", "127.0.0.1", proxy.port());
             proxy.forward(1_000_000);
@@ -117,7 +117,7 @@ class FullResyncIT {
         Node primary = node(1).start();
         Node first = node(1).startAsReplicaOf(primary);
         Node second = node(1);
-        try (MeteredProxy proxy = new MeteredProxy(primary.port())) {
+        try (Relay proxy = Relay.metered(primary.port())) {
             primary.awaitCounting(1);
             fill(primary);
             second.start("--replicaof", "127.0.0.1", "" + proxy.port());

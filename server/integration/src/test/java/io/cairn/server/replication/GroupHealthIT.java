@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Relay;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.RespClient;
-import io.cairn.testing.server.MeteredProxy;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -51,7 +51,7 @@ class GroupHealthIT {
         assertEquals("OK", primary.call("SET", "missed", new byte[1 << 20]));
         awaitHealth(primary, "ready:1", "code=failover_impossible");
 
-        try (MeteredProxy proxy = new MeteredProxy(primary.port())) {
+        try (Relay proxy = Relay.metered(primary.port())) {
             returning.start("--replicaof", "127.0.0.1", "" + proxy.port());
             proxy.forward(100_000);
             returning.awaitInfo("master_link_status:up");

@@ -2,8 +2,8 @@ package io.cairn.server.replication;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.cairn.testing.nodes.Relay;
 import io.cairn.testing.peer.Await;
-import io.cairn.testing.server.DelayingProxy;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -23,7 +23,7 @@ final class SynchronousPair implements AutoCloseable {
     final RunningServer primary;
     final RunningServer replica;
     final RawClient admin;
-    private final DelayingProxy proxy;
+    private final Relay proxy;
     private final List<RawClient> clients = new ArrayList<>();
 
     SynchronousPair(String... directives) throws IOException {
@@ -31,8 +31,8 @@ final class SynchronousPair implements AutoCloseable {
         all.addAll(List.of("--repl-timeout", LONG, "--min-replicas-max-lag", LONG));
         all.addAll(List.of(directives));
         primary = RunningServer.start(all.toArray(String[]::new));
-        proxy = new DelayingProxy(primary.port());
-        all.addAll(List.of("--replicaof", "127.0.0.1", proxy.port()));
+        proxy = Relay.delaying(primary.port());
+        all.addAll(List.of("--replicaof", "127.0.0.1", "" + proxy.port()));
         replica = RunningServer.start(all.toArray(String[]::new));
         admin = primary.connect();
         awaitWritable();

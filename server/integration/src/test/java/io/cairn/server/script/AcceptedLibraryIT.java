@@ -3,10 +3,10 @@ package io.cairn.server.script;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.types.ScriptedPrimary;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.ScriptedPrimary;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

@@ -6,11 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.server.differential.Subject;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
+import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -62,9 +63,9 @@ final class FunctionsIT {
     void replicateFromARealServerThroughCairnToARealServer() throws Exception {
         try (Peer first = Peer.start();
                 RunningServer server = RunningServer.start();
-                RespClient ours = new RespClient(server.port());
+                RemoteSubject ours = new RemoteSubject(server.port());
                 RunningServer chained = RunningServer.start("--engine", "memory");
-                RespClient chain = new RespClient(chained.port());
+                RemoteSubject chain = new RemoteSubject(chained.port());
                 Peer last = Peer.start()) {
             assertEquals("$one", first.call("FUNCTION", "LOAD", ONE));
             follow(ours, first.port());
@@ -120,9 +121,9 @@ final class FunctionsIT {
     @MethodSource("io.cairn.testing.peer.PeerServer#ofTier")
     void restoreWhatNewerServersDump(PeerServer program) throws Exception {
         try (RedisProcess peer = RedisProcess.start(program.program(), directory);
-                io.cairn.testing.peer.RespClient theirs = peer.client();
+                RespClient theirs = peer.client();
                 RunningServer server = RunningServer.start();
-                RespClient ours = new RespClient(server.port())) {
+                RemoteSubject ours = new RemoteSubject(server.port())) {
             for (Object expected : List.of(List.of(), List.of("$other $" + OTHER))) {
                 byte[] payload = (byte[]) theirs.succeed("FUNCTION", "DUMP");
                 assertEquals("+OK", ours.call(Latin1.bytes("FUNCTION"), Latin1.bytes("RESTORE"), payload));
@@ -136,7 +137,7 @@ final class FunctionsIT {
     void restoreWhatARealServerDumpedAndTheOtherWayRound() throws Exception {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start();
-                RespClient ours = new RespClient(server.port())) {
+                RemoteSubject ours = new RemoteSubject(server.port())) {
             peer.call("FUNCTION", "LOAD", CHANGED);
             peer.call("FUNCTION", "LOAD", OTHER);
             byte[] theirs = dump(peer);
@@ -201,7 +202,7 @@ final class FunctionsIT {
         };
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start();
-                RespClient ours = new RespClient(server.port())) {
+                RemoteSubject ours = new RemoteSubject(server.port())) {
             peer.call("FUNCTION", "LOAD", ONE);
             ours.call(Latin1.bytes("FUNCTION"), Latin1.bytes("RESTORE"), dump(peer));
             for (String[] call : calls) {
@@ -219,7 +220,7 @@ final class FunctionsIT {
     void surviveARestartAndADumpFile() throws Exception {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start();
-                RespClient ours = new RespClient(server.port())) {
+                RemoteSubject ours = new RemoteSubject(server.port())) {
             peer.call("FUNCTION", "LOAD", CHANGED);
             assertEquals("+OK", ours.call(Latin1.bytes("FUNCTION"), Latin1.bytes("RESTORE"), dump(peer)));
             ours.call("FLUSHALL");
@@ -228,7 +229,7 @@ final class FunctionsIT {
             assertEquals("+OK", ours.call("SAVE"));
             try (RunningServer third = RunningServer.start(
                             "--load-rdb", server.directory().resolve("dump.rdb").toString());
-                    RespClient loaded = new RespClient(third.port())) {
+                    RemoteSubject loaded = new RemoteSubject(third.port())) {
                 assertEquals(codes(peer), codes(loaded));
                 assertEquals("$new", loaded.call("FCALL_RO", "f1", "0"));
             }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.server.execution.Worker;
 import io.cairn.server.lua.Lua;
 import io.cairn.server.lua.LuaString;
@@ -89,7 +89,7 @@ final class LuaLibrariesIT {
     @Test
     void fixedCasesMatchARealServerThroughEval() throws Exception {
         try (RunningServer server = RunningServer.start("--engine", "memory");
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             peer.call("SCRIPT", "FLUSH");
             // A script that lasts is begun again elsewhere: one by one, its settings are not left behind twice.
             compare(written(), 1, script -> texts(client.call("EVAL", script, "0")));

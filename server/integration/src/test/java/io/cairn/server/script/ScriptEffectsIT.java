@@ -6,7 +6,7 @@ import io.cairn.server.differential.Answers;
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
@@ -70,7 +70,7 @@ final class ScriptEffectsIT {
         };
         try (Peer peer = Peer.start("--appendonly", "yes", "--appendfsync", "always");
                 RunningServer server = RunningServer.start("--appendfsync", "always");
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             for (String script : scripts) {
                 compare(peer, server, client, Latin1.bytes("EVAL"), Latin1.bytes(script), Latin1.bytes("0"));
                 compare(
@@ -97,7 +97,7 @@ final class ScriptEffectsIT {
         }
     }
 
-    private static void transaction(Peer peer, RunningServer server, RespClient client, String script)
+    private static void transaction(Peer peer, RunningServer server, RemoteSubject client, String script)
             throws IOException {
         for (String[] call :
                 new String[][] {{"MULTI"}, {"SET", "before", "1"}, {"EVAL", script, "0"}, {"INCR", "before"}}) {
@@ -113,7 +113,7 @@ final class ScriptEffectsIT {
         List<CommandGenerator> generators = Families.generators();
         try (Peer peer = Peer.start("--appendonly", "yes", "--appendfsync", "always");
                 RunningServer server = RunningServer.start("--appendfsync", "always");
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             for (int i = 0; i < SCRIPTS; i++) {
                 List<byte[]> call = new ArrayList<>();
                 call.add(Latin1.bytes("EVAL"));
@@ -133,7 +133,8 @@ final class ScriptEffectsIT {
         }
     }
 
-    private static void compare(Peer peer, RunningServer server, RespClient client, byte[]... call) throws IOException {
+    private static void compare(Peer peer, RunningServer server, RemoteSubject client, byte[]... call)
+            throws IOException {
         long theirStart = peer.appended();
         int ourStart = Logged.bytes(server).length;
         Object theirs = peer.call(call);

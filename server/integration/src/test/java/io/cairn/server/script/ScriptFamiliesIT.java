@@ -5,7 +5,7 @@ import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Families;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.server.differential.Scripted;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
@@ -37,7 +37,7 @@ final class ScriptFamiliesIT {
     private static void compare(RunningServer server, long seed) throws IOException {
         List<CommandGenerator> generators = Families.generators();
         try (Peer peer = Peer.start();
-                RespClient client = new RespClient(server.port())) {
+                RemoteSubject client = new RemoteSubject(server.port())) {
             client.call("CONFIG", "SET", "stream-node-max-entries", "1");
             Differential plain = new Differential(client, peer, seed);
             Differential scripted = new Differential(new Scripted(client, seed), new Scripted(peer, seed), seed);

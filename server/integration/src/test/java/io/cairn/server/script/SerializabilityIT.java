@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.platform.threads.PeriodicTask;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
@@ -203,7 +203,7 @@ final class SerializabilityIT {
         }
 
         List<Read> run(int port) throws IOException {
-            try (RespClient wire = new RespClient(port)) {
+            try (RemoteSubject wire = new RemoteSubject(port)) {
                 for (int i = 0; i < CALLS; i++) {
                     step(wire);
                     acknowledged.set(id, version);
@@ -212,7 +212,7 @@ final class SerializabilityIT {
             return history;
         }
 
-        private void step(RespClient wire) {
+        private void step(RemoteSubject wire) {
             int[] before = IntStream.range(0, CLIENTS).map(acknowledged::get).toArray();
             String read = reads.get(random.nextInt(reads.size()));
             Mode mode = Mode.values()[random.nextInt(Mode.values().length)];
@@ -252,7 +252,7 @@ final class SerializabilityIT {
         }
 
         /** Runs commands as one unit, and returns the last reply. */
-        private Object run(RespClient wire, Mode mode, List<String> commands) {
+        private Object run(RemoteSubject wire, Mode mode, List<String> commands) {
             List<String> eval = new ArrayList<>(List.of("EVAL", SCRIPT));
             eval.addAll(mode == Mode.SCRIPT_WITH_KEYS ? List.of("1", TAG + "v:" + id) : List.of("0"));
             List<String[]> requests = new ArrayList<>();

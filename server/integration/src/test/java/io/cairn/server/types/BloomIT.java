@@ -16,6 +16,7 @@ import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.Logged;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.ScriptedPrimary;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

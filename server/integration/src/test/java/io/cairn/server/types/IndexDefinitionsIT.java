@@ -8,6 +8,7 @@ import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.ScriptedPrimary;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

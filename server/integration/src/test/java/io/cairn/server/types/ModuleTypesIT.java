@@ -27,6 +27,7 @@ import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.ScriptedPrimary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

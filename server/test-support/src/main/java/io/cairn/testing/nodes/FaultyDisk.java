@@ -1,5 +1,6 @@
 package io.cairn.testing.nodes;
 
+import io.cairn.testing.Latin1;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -46,6 +47,21 @@ public final class FaultyDisk {
     /** The delay of calls that fail with EIO. */
     public static final int FAILS = -2;
 
+    // Error numbers of Linux.
+    public static final int EIO = 5;
+    public static final int ENOSPC = 28;
+    public static final int EDQUOT = 122;
+
+    // The fields of the library's struct file_fault, as indexes of integers in the state file.
+    private static final int REFUSES_DIRECT = 1 + Call.values().length;
+    private static final int REFUSED_SST_FILES = REFUSES_DIRECT + 1;
+    private static final int ERROR = REFUSES_DIRECT + 2;
+    private static final int CALL = REFUSES_DIRECT + 3;
+    private static final int END_OFFSET = REFUSES_DIRECT + 4;
+    private static final int PATH_PART = REFUSES_DIRECT + 5;
+    private static final int PATH_PART_BYTES = 256;
+    private static final int SECTOR_BYTES = 512;
+
     private final Path library;
     private final Path data;
     private final Path state;
@@ -57,7 +73,7 @@ public final class FaultyDisk {
         this.data = Files.createDirectories(data).toRealPath();
         this.state = Files.createTempFile(work, "state", "");
         this.bootId = Files.createTempFile(work, "boot_id", "");
-        Files.write(state, new byte[(1 + Call.values().length) * Integer.BYTES]);
+        Files.write(state, new byte[PATH_PART * Integer.BYTES + PATH_PART_BYTES]);
         reboot();
     }
 
@@ -84,9 +100,55 @@ public final class FaultyDisk {
 
     /** Delays each call of one kind by a time, by {@link #HANGS} or by {@link #FAILS}. A time of 0 ends that. */
     public void delay(Call call, int millis) throws IOException {
-        ByteBuffer value = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.nativeOrder());
+        write(1 + call.ordinal(), millis);
+    }
+
+    /** Makes one kind of call fail on the files whose path contains a text. The error may also be {@link #HANGS}. */
+    public void failFiles(Call call, String pathPart, int error) throws IOException {
+        failFiles(call, pathPart, error, 0);
+    }
+
+    private void failFiles(Call call, String pathPart, int error, int endOffset) throws IOException {
+        healFiles();
+        write(CALL, call.ordinal());
+        write(END_OFFSET, endOffset);
+        write(PATH_PART, ByteBuffer.wrap(Latin1.bytes(pathPart + "\0")));
+        write(ERROR, error);
+    }
+
+    /** Makes the first sector unreadable in the files whose path contains a text. */
+    public void loseFirstSector(String pathPart) throws IOException {
+        failFiles(Call.READ, pathPart, EIO, SECTOR_BYTES);
+    }
+
+    /** Ends the fault of {@link #failFiles} or {@link #loseFirstSector}. */
+    public void healFiles() throws IOException {
+        write(ERROR, 0);
+    }
+
+    /** Behaves like a file system without direct I/O. */
+    public void refuseDirectIo() throws IOException {
+        write(REFUSES_DIRECT, 1);
+    }
+
+    /** Returns how often direct I/O was refused for an SST file. */
+    public int refusedSstFiles() throws IOException {
+        return ByteBuffer.wrap(Files.readAllBytes(state))
+                .order(ByteOrder.nativeOrder())
+                .getInt(REFUSED_SST_FILES * Integer.BYTES);
+    }
+
+    private void write(int index, int value) throws IOException {
+        write(
+                index,
+                ByteBuffer.allocate(Integer.BYTES)
+                        .order(ByteOrder.nativeOrder())
+                        .putInt(0, value));
+    }
+
+    private void write(int index, ByteBuffer bytes) throws IOException {
         try (FileChannel file = FileChannel.open(state, StandardOpenOption.WRITE)) {
-            file.write(value.putInt(millis).flip(), (1L + call.ordinal()) * Integer.BYTES);
+            file.write(bytes, (long) index * Integer.BYTES);
         }
     }
 

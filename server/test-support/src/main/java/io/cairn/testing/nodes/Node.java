@@ -3,6 +3,7 @@ package io.cairn.testing.nodes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
@@ -13,9 +14,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the test's thread</i>, except for commands and queries.
  */
-public final class Node extends Endpoint {
+public final class Node extends Endpoint implements AutoCloseable {
     /** The address at which other nodes reach a node. */
     public record Route(String host, int port, int busPort) {}
 
@@ -39,6 +42,7 @@ public final class Node extends Endpoint {
     private Program program;
     private Path directory;
     private List<String> wrapper = List.of();
+    private final Map<String, String> environment = new HashMap<>();
     private boolean hasConfigFile;
     private volatile int[] groupPorts = {0, 0};
     private volatile Route route = new Route("127.0.0.1", port, busPort);
@@ -129,7 +133,13 @@ public final class Node extends Endpoint {
     public Node withFaultyDisk() throws IOException, InterruptedException {
         FaultyDisk faulty = new FaultyDisk(directory, home);
         disk = faulty;
-        return directory(faulty.data());
+        return directory(faulty.data()).withEnvironment(faulty.environment());
+    }
+
+    /** Adds environment variables of the process. */
+    public Node withEnvironment(Map<String, String> variables) {
+        environment.putAll(variables);
+        return this;
     }
 
     /** Puts a command in front of the command line. It must execute the rest in its own process. */
@@ -162,6 +172,18 @@ public final class Node extends Endpoint {
         return this;
     }
 
+    /** Starts a {@link CrashingServer}, and waits until it {@link #hasStarted} or has exited. */
+    public Node startOrExit() throws IOException {
+        launch();
+        Await.await("the start or the exit of " + this, () -> !isAlive() || hasStarted());
+        return this;
+    }
+
+    /** Returns whether a {@link CrashingServer} has completed its start. It may have exited since. */
+    public boolean hasStarted() throws IOException {
+        return log().contains(CrashingServer.startedLine(process.latest().pid()));
+    }
+
     public Node startAsReplicaOf(Node primary) throws IOException {
         return start("--replicaof", primary.route.host(), "" + primary.route.port());
     }
@@ -189,7 +211,7 @@ public final class Node extends Endpoint {
         }
         List<String> command = new ArrayList<>(wrapper);
         command.addAll(program.commandLine(hasConfigFile ? List.of(configFile(arguments)) : arguments));
-        process.launch(command, disk == null ? Map.of() : disk().environment());
+        process.launch(command, environment);
     }
 
     /** Passes the engine's steps to the latest observer. */
@@ -259,6 +281,33 @@ public final class Node extends Endpoint {
             running.close();
             server = null;
         }
+    }
+
+    /** Kills the node before the end of the test. */
+    @Override
+    public void close() throws IOException {
+        kill();
+    }
+
+    /** Sends SIGTERM, and returns the exit status. */
+    public int terminate() throws IOException {
+        return process.terminate();
+    }
+
+    /** Returns whether the node has a process, which may be suspended. */
+    public boolean isAlive() {
+        return process.isAlive();
+    }
+
+    /** Waits for at most the given time, and returns whether the process has exited. */
+    public boolean exitsWithin(long millis) throws InterruptedException {
+        return process.latest().waitFor(millis, TimeUnit.MILLISECONDS);
+    }
+
+    /** Waits until the process has exited, and returns its exit status. */
+    public int awaitExit() throws InterruptedException {
+        assertTrue(exitsWithin(Await.PATIENCE_MILLIS), this + " does not exit");
+        return process.latest().exitValue();
     }
 
     /** Sends SIGSTOP. */

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class NodeProcess {
     private final Path log;
     private volatile @Nullable Process process;
+    private volatile @Nullable Process latest; // remains after the test has stopped it
     private volatile boolean isSuspended;
 
     NodeProcess(Path log) {
@@ -34,8 +35,13 @@ final class NodeProcess {
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
         builder.environment().putAll(environment);
-        process = builder.start();
+        latest = builder.start();
+        process = latest;
         isSuspended = false;
+    }
+
+    Process latest() {
+        return Objects.requireNonNull(latest, "the node has had no process");
     }
 
     boolean isAlive() {
@@ -64,7 +70,7 @@ final class NodeProcess {
 
     /** Sends SIGTERM, and returns the exit status. */
     int terminate() throws IOException {
-        Process current = Objects.requireNonNull(process, "the node is not running");
+        Process current = latest();
         current.destroy();
         Await.await("the exit of the process of " + log.getFileName(), () -> !current.isAlive());
         process = null;

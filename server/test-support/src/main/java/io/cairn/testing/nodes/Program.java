@@ -16,8 +16,9 @@ import java.util.List;
  *
  * @param command the start of the command line, which is empty for a server in the test's process
  * @param defaults directives that the test can override
+ * @param options further options of the JVM
  */
-public record Program(Kind kind, List<String> command, List<String> defaults) {
+public record Program(Kind kind, List<String> command, List<String> defaults, List<String> options) {
     private static final List<String> CAIRN_DEFAULTS =
             List.of("--io-threads", "2", "--min-free-disk-bytes", "0", "--enable-debug-command", "yes");
 
@@ -32,6 +33,15 @@ public record Program(Kind kind, List<String> command, List<String> defaults) {
         CAIRN,
         PEER,
         SENTINEL
+    }
+
+    public Program(Kind kind, List<String> command, List<String> defaults) {
+        this(kind, command, defaults, List.of());
+    }
+
+    /** Returns this program with other options of the JVM. */
+    public Program withOptions(String... other) {
+        return new Program(kind, command, defaults, List.of(other));
     }
 
     /** A class of the tests that starts a server with its arguments. */
@@ -59,7 +69,8 @@ public record Program(Kind kind, List<String> command, List<String> defaults) {
 
     /** Returns the complete command line. */
     List<String> commandLine(List<String> arguments) {
-        List<String> flags = List.of("-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
+        List<String> flags = new ArrayList<>(options);
+        flags.add("-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
         List<String> line = new ArrayList<>();
         if (kind == Kind.CAIRN && command.size() == 1) {
             return JavaCommand.of(flags, command.get(0), arguments);

@@ -47,6 +47,13 @@ public final class Testbed implements BeforeEachCallback, AfterEachCallback {
         this.reports = reports.toAbsolutePath();
     }
 
+    /** Returns a testbed for nodes that several tests share. The caller {@linkplain #stop stops} it and deletes the directory. */
+    public static Testbed in(Path directory) {
+        Testbed testbed = new Testbed();
+        testbed.directory = directory;
+        return testbed;
+    }
+
     @Override
     public void beforeEach(ExtensionContext context) throws IOException {
         directory = Files.createTempDirectory("nodes");
@@ -76,6 +83,18 @@ public final class Testbed implements BeforeEachCallback, AfterEachCallback {
     /** Adds equal nodes. */
     public NodeGroup add(int count, Program program, String... directives) throws IOException {
         return add(Collections.nCopies(count, program), directives);
+    }
+
+    /** Adds a node without save points on a data directory that other nodes may have used. */
+    public Node addOn(Path data, Program program, List<String> directives) throws IOException {
+        return add(program, "--disk-threads", "2", "--save", "")
+                .with(directives.toArray(String[]::new))
+                .directory(data);
+    }
+
+    /** Starts a {@link CrashingServer} without a fault on such a directory, and waits until it has started or exited. */
+    public Node startOn(Path data, List<String> directives) throws IOException {
+        return addOn(data, CrashingServer.PROGRAM, directives).startOrExit();
     }
 
     /** Starts cluster nodes in this process, which know no other node and never suspect one. */

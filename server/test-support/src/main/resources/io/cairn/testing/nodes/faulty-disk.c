@@ -3,7 +3,7 @@
  * of the file $FAULTY_STATE selects the fault, and can change at any time. The second one counts down the syncs that
  * still complete before the others hang. The process reads its boot ID from the file $FAULTY_BOOT_ID, so that a test can
  * simulate a reboot. Four integers follow, for reads, writes, syncs and the standard output and error: the delay of each
- * call in milliseconds, or HANGS or FAILS. See FaultyDisk.java.
+ * call in milliseconds, or HANGS or FAILS. The file ends with a struct file_fault. See FaultyDisk.java.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -27,6 +27,17 @@ enum { GOOD, HUNG, SYNCS_HUNG, FAILING, FULL, NEARLY_FULL };
 enum { READ, WRITE, SYNC, LOG, CALLS };
 enum { HANGS = -1, FAILS = -2 };
 
+/* A fault of the files whose path contains a text. */
+struct file_fault {
+    int refuses_direct;    /* for all files */
+    int refused_sst_files; /* counts the SST files that were opened for direct I/O and refused */
+    int error;             /* an error number, HANGS, or 0 for no fault */
+    int call;
+    int end_offset;        /* if it is not 0, only reads that start below it are affected */
+    char path_part[256];
+};
+
+static volatile struct file_fault *fault;
 static volatile char *state;
 static volatile int *delays;
 static const char *directory, *boot_id;
@@ -34,12 +45,14 @@ static const char *directory, *boot_id;
 __attribute__((constructor)) static void start(void) {
     directory = getenv("FAULTY_DIRECTORY");
     boot_id = getenv("FAULTY_BOOT_ID");
-    void *mapped = mmap(NULL, (1 + CALLS) * sizeof(int), PROT_READ | PROT_WRITE, MAP_SHARED, openat(AT_FDCWD, getenv("FAULTY_STATE"), O_RDWR), 0);
+    size_t size = (1 + CALLS) * sizeof(int) + sizeof *fault;
+    void *mapped = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED, openat(AT_FDCWD, getenv("FAULTY_STATE"), O_RDWR), 0);
     if (!directory || !boot_id || mapped == MAP_FAILED) {
         perror("faulty-disk");
         _exit(99);
     }
     delays = (int *) mapped + 1;
+    fault = (volatile struct file_fault *) (delays + CALLS);
     state = mapped;
     unsetenv("LD_PRELOAD"); /* for child processes */
 }
@@ -58,14 +71,21 @@ static int delay(int call) {
 }
 
 /* Blocks while the volume hangs. Returns 0, with errno set, if the call must fail. */
-static int admit(int fd, int call) {
+static int admit_at(int fd, int call, off64_t offset) {
     if (state && call == WRITE && (fd == STDOUT_FILENO || fd == STDERR_FILENO)) return delay(LOG);
-    if (!state || (!delays[call] && (*state == GOOD || call == READ))) return 1;
+    if (!state || (!fault->error && !delays[call] && (*state == GOOD || call == READ))) return 1;
     char link[64], path[PATH_MAX];
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     ssize_t length = readlink(link, path, sizeof path - 1);
     path[length > 0 ? length : 0] = 0;
     if (!is_affected(path)) return 1;
+    if (fault->error && fault->call == call && strstr(path, (const char *) fault->path_part)
+            && (!fault->end_offset || offset < fault->end_offset)) {
+        int error;
+        while ((error = fault->error) == HANGS) usleep(1000);
+        if (error) errno = error;
+        return !error;
+    }
     if (delays[call] || call == READ) return delay(call);
     int is_sync = call == SYNC;
     for (char left; is_sync && (left = state[1]) > 0;) {
@@ -78,8 +98,12 @@ static int admit(int fd, int call) {
     return 0;
 }
 
+static int admit(int fd, int call) {
+    return admit_at(fd, call, 0);
+}
+
 ssize_t pread64(int fd, void *bytes, size_t count, off64_t offset) {
-    return admit(fd, READ) ? syscall(SYS_pread64, fd, bytes, count, offset) : -1;
+    return admit_at(fd, READ, offset) ? syscall(SYS_pread64, fd, bytes, count, offset) : -1;
 }
 
 ssize_t pread(int fd, void *bytes, size_t count, off_t offset) {
@@ -133,6 +157,11 @@ int open(const char *path, int flags, ...) {
     va_start(rest, flags);
     mode_t mode = (flags & O_CREAT) || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(rest, mode_t) : 0;
     va_end(rest);
+    if (state && (flags & O_DIRECT) && fault->refuses_direct) {
+        if (strstr(path, ".sst")) __sync_fetch_and_add(&fault->refused_sst_files, 1);
+        errno = EINVAL;
+        return -1;
+    }
     return openat(AT_FDCWD, boot_id && strcmp(path, "/proc/sys/kernel/random/boot_id") == 0 ? boot_id : path, flags, mode);
 }
 

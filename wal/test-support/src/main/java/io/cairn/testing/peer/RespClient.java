@@ -15,14 +15,22 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small RESP2 client. Replies are {@link String} (status), {@link Long}, {@code byte[]}, {@link List}, null or {@link
- * Failure}.
+ * A small client. Replies are {@link String} (status), {@link Long}, {@code byte[]}, {@link List}, null, {@link Failure}
+ * or, after HELLO 3, {@link Resp3}.
  *
  * <p><i>Confined to the test's thread.</i>
  */
 public final class RespClient implements AutoCloseable {
     /** An error reply. */
     public record Failure(String message) {}
+
+    /**
+     * A reply of a type that RESP2 lacks.
+     *
+     * @param type its first byte
+     * @param value its text, or the list of its elements, in which the keys and values of a map alternate
+     */
+    public record Resp3(char type, Object value) {}
 
     private final Socket socket;
     private final InputStream in;
@@ -97,31 +105,27 @@ public final class RespClient implements AutoCloseable {
     public @Nullable Object receive() throws IOException {
         String line = line();
         String rest = line.substring(1);
-        switch (line.charAt(0)) {
-            case '+' -> {
-                return rest;
-            }
-            case '-' -> {
-                return new Failure(rest);
-            }
-            case ':' -> {
-                return Long.valueOf(rest);
-            }
-            case '$' -> {
-                return rest.equals("-1") ? null : bulk(Integer.parseInt(rest));
-            }
-            case '*' -> {
-                if (rest.equals("-1")) {
-                    return null;
-                }
-                List<@Nullable Object> elements = new ArrayList<>();
-                for (int count = Integer.parseInt(rest); count > 0; count--) {
-                    elements.add(receive());
-                }
-                return elements;
-            }
+        char type = line.charAt(0);
+        return switch (type) {
+            case '+' -> rest;
+            case '-' -> new Failure(rest);
+            case ':' -> Long.valueOf(rest);
+            case '$' -> rest.equals("-1") ? null : bulk(Integer.parseInt(rest));
+            case '*' -> rest.equals("-1") ? null : elements(Integer.parseInt(rest));
+            case '_', ',', '#', '(' -> new Resp3(type, rest);
+            case '=' -> new Resp3(type, new String(bulk(Integer.parseInt(rest)), StandardCharsets.ISO_8859_1));
+            case '%' -> new Resp3(type, elements(2 * Integer.parseInt(rest)));
+            case '~', '>' -> new Resp3(type, elements(Integer.parseInt(rest)));
             default -> throw new IOException("reply begins with " + line);
+        };
+    }
+
+    private List<@Nullable Object> elements(int count) throws IOException {
+        List<@Nullable Object> elements = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            elements.add(receive());
         }
+        return elements;
     }
 
     private byte[] bulk(int length) throws IOException {

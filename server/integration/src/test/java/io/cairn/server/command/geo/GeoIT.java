@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
@@ -118,7 +118,7 @@ final class GeoIT {
         Random random = new Random(seed);
         try (Peer peer = Peer.start();
                 RunningServer ours = RunningServer.start();
-                RespClient client = new RespClient(ours.port())) {
+                RemoteSubject client = new RemoteSubject(ours.port())) {
             Differential differential = new Differential(client, peer, seed);
             for (int left = PLACES; left > 0; ) {
                 List<String> add = new ArrayList<>(List.of("geoadd", "places"));

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Answers;
 import io.cairn.server.differential.Peer;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.server.differential.Subject;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.server.RunningServer;
@@ -65,8 +65,8 @@ final class FieldExpiryIT {
     void fieldExpiriesReachReplicasAndDumps() throws Exception {
         try (RunningServer one = RunningServer.start("--engine", "memory");
                 RunningServer other = RunningServer.start();
-                RespClient primary = new RespClient(one.port());
-                RespClient replica = new RespClient(other.port())) {
+                RemoteSubject primary = new RemoteSubject(one.port());
+                RemoteSubject replica = new RemoteSubject(other.port())) {
             fill(primary);
             List<Object> expected = state(primary);
             assertTrue(expected.contains(List.of(FAR_MILLIS)), "times are kept");
@@ -89,7 +89,7 @@ final class FieldExpiryIT {
             call(replica, List.of("SAVE"));
             try (RunningServer third = RunningServer.start(
                             "--load-rdb", other.directory().resolve("dump.rdb").toString());
-                    RespClient loaded = new RespClient(third.port())) {
+                    RemoteSubject loaded = new RemoteSubject(third.port())) {
                 assertEquals(changed, state(loaded));
             }
         }
@@ -99,7 +99,7 @@ final class FieldExpiryIT {
     void aRealServerGetsPlainHashesAndTheDeletions() throws Exception {
         try (Peer peer = Peer.startInstalled();
                 RunningServer server = RunningServer.start();
-                RespClient primary = new RespClient(server.port())) {
+                RemoteSubject primary = new RemoteSubject(server.port())) {
             fill(primary);
             follow(peer, server.port());
             assertEquals(
@@ -124,7 +124,7 @@ final class FieldExpiryIT {
         int more = 50;
         try (Peer peer = Peer.startInstalled();
                 RunningServer server = RunningServer.start();
-                RespClient primary = new RespClient(server.port())) {
+                RemoteSubject primary = new RemoteSubject(server.port())) {
             follow(peer, server.port());
             call(primary, List.of("DEBUG", "SET-ACTIVE-EXPIRE", "0"));
             for (String key : List.of("all", "most", "later")) {

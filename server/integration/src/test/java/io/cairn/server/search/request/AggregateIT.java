@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -87,7 +87,7 @@ final class AggregateIT {
         assertEquals(31, ((List<?>) s.call("FT.AGGREGATE i * LOAD 1 n")).size());
         assertEquals(11, ((List<?>) s.call("FT.AGGREGATE i * SORTBY 1 @n")).size());
         assertEquals("[30, [n, 21]]", s.text("FT.AGGREGATE i * SORTBY 1 @n FILTER @n>20 LIMIT 0 1"));
-        try (RespClient resp3 = s.connect()) {
+        try (RemoteSubject resp3 = s.connect()) {
             resp3.call("HELLO", "3");
             assertEquals(
                     "[%[+attributes, [], +format, +STRING, +results, [%[+extra_attributes, %[$n, $0], +values, []]], +total_results, 30, +warning, []], 0]",

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.lock.Stripes;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.util.List;
@@ -220,7 +220,7 @@ final class SearchCommandsIT {
         assertEquals("[1, h3, [count, -3]]", s.text("FT.SEARCH i @tags:{green} RETURN 4 n AS count title"));
         assertEquals("[1, h3]", s.text("FT.SEARCH i @tags:{green} RETURN 0"));
         assertEquals("[1, h3, 1, [n, -3]]", s.text("FT.SEARCH i @tags:{green} WITHSCORES RETURN 1 n"));
-        try (RespClient resp3 = s.connect()) {
+        try (RemoteSubject resp3 = s.connect()) {
             resp3.call("HELLO", "3");
             assertEquals(
                     "%[+attributes, [], +format, +STRING, +results, [%[+id, $h3, +score, ,1, +extra_attributes, %[$n, $-3], +values, []]], +total_results, 1, +warning, []]",
@@ -317,7 +317,7 @@ final class SearchCommandsIT {
         s.succeed("FT.CREATE old PREFIX 1 old SCHEMA n NUMERIC");
         s.succeed("FT.ALIASADD live old");
         Object keys = s.call("DBSIZE");
-        try (RespClient dropping = s.connect()) {
+        try (RemoteSubject dropping = s.connect()) {
             dropping.send(List.<String[]>of(words("FT.DROPINDEX live DD")));
             Await.await("the first deletion", () -> !s.call("DBSIZE").equals(keys));
             s.succeed("FT.ALIASUPDATE live i");
@@ -338,7 +338,7 @@ final class SearchCommandsIT {
                 .mapToObj(n -> "hx" + n)
                 .filter(key -> stripe(key) != stripe)
                 .toList();
-        try (RespClient holding = s.connect()) {
+        try (RemoteSubject holding = s.connect()) {
             s.succeed("HSET held n 1");
             holding.send(List.<String[]>of(words("EVAL ? 1 held", "redis.call('del', KEYS[1]) while true do end")));
             try {
@@ -385,7 +385,7 @@ final class SearchCommandsIT {
         s.succeed("ACL SETUSER reader reset on nopass %R~h* +@search");
         s.succeed("ACL SETUSER narrow reset on nopass ~h ~h? ~h1* ~[h* ~o* +@search");
         String refusal = "-NOPERM User does not have the required permissions to query the index";
-        try (RespClient user = s.connect()) {
+        try (RemoteSubject user = s.connect()) {
             user.call("AUTH", "reader", "any");
             assertEquals(List.of(4L), user.call(words("FT.SEARCH i * LIMIT 0 0")));
             assertEquals(List.of("+i"), user.call("FT._LIST"));
@@ -410,7 +410,7 @@ final class SearchCommandsIT {
         s.succeed("FT.CREATE t PREFIX 1 t SCHEMA side TAG n NUMERIC");
         s.fill(40, n -> words("HSET ? side ? n 0 pad ?", "t" + n, n % 2, "x".repeat(2100)));
         AtomicBoolean isDone = new AtomicBoolean();
-        try (RespClient writer = s.connect()) {
+        try (RemoteSubject writer = s.connect()) {
             CompletableFuture<?> writes = CompletableFuture.runAsync(() -> {
                 for (int round = 1; !isDone.get(); round++) {
                     writer.call(words(

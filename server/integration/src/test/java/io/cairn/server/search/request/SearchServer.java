@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.cairn.platform.time.Clock;
-import io.cairn.server.differential.RespClient;
+import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.RunningServer;
@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 final class SearchServer implements AutoCloseable {
     final RunningServer server;
     private final AtomicLong aheadMillis = new AtomicLong();
-    private final RespClient client;
+    private final RemoteSubject client;
 
     SearchServer(String... directives) {
         Clock clock = new Clock() {
@@ -60,8 +60,8 @@ final class SearchServer implements AutoCloseable {
         }
     }
 
-    RespClient connect() throws IOException {
-        return new RespClient(server.port());
+    RemoteSubject connect() throws IOException {
+        return new RemoteSubject(server.port());
     }
 
     void advance(long millis) {

@@ -1,4 +1,4 @@
-package io.cairn.server.crash;
+package io.cairn.testing.nodes;
 
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
@@ -9,7 +9,6 @@ import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.testing.server.SlowReads;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -17,28 +16,41 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * The process of a {@link ServerChild}: a server that halts at the step named by the property {@code crash.step}, on
- * the occurrence given by {@code crash.passage}. With {@code crash.way}, the thread instead hangs or fails at that
- * step. A server with {@link SlowReads#TINY_CACHES} also has slow reads.
+ * The main class of a server that halts, hangs or fails at a {@link Step}. It logs synchronously, so that a crash loses
+ * no message. A server with {@link SlowReads#TINY_CACHES} also has slow reads.
  *
  * <p><i>Confined to the main thread.</i>
  */
-final class CrashChild {
+public final class CrashingServer {
     /** Exit status of a process that ended at its step. */
-    static final int HALTED = 42;
+    public static final int HALTED = 42;
+
+    /** A server that runs until the test kills it. */
+    public static final Program PROGRAM = Program.main(CrashingServer.class);
 
     /** What happens at the step. */
-    enum Way {
+    public enum Way {
         HALT,
         STALL,
         FAIL
     }
 
-    private CrashChild() {}
+    private CrashingServer() {}
+
+    /** Returns a server that has a fault when it reaches a step for the given time. Without a step it has none. */
+    public static Program at(@Nullable Step step, long passage, Way way) {
+        return step == null
+                ? PROGRAM
+                : PROGRAM.withOptions("-Dcrash.step=" + step, "-Dcrash.passage=" + passage, "-Dcrash.way=" + way);
+    }
+
+    /** Returns the line that the process prints when its server has started. */
+    static String startedLine(long pid) {
+        return "process " + pid + " has started";
+    }
 
     public static void main(String[] args) {
-        PrintStream out = System.out;
-        System.setOut(System.err); // where the log messages go: the pipe is for the port
+
         try {
             Configuration configuration = new Configuration();
             ConfigFile.load(configuration, args);
@@ -47,10 +59,9 @@ final class CrashChild {
             }
             Server server = Server.start(configuration, (save, force) -> exit(), observer());
             Runtime.getRuntime().addShutdownHook(new Thread(() -> close(server)));
-            out.println(server.port());
-            out.flush();
+            System.out.println(startedLine(ProcessHandle.current().pid()));
         } catch (IOException | RuntimeException e) {
-            LoggerFactory.getLogger(CrashChild.class).error("server did not start", e);
+            LoggerFactory.getLogger(CrashingServer.class).error("server did not start", e);
             System.exit(1);
         }
     }
@@ -63,11 +74,11 @@ final class CrashChild {
         try {
             server.close();
         } catch (IOException e) {
-            LoggerFactory.getLogger(CrashChild.class).error("server did not end cleanly", e);
+            LoggerFactory.getLogger(CrashingServer.class).error("server did not end cleanly", e);
         }
     }
 
-    private static void standStill() {
+    private static void hang() {
         while (true) {
             LockSupport.park();
         }
@@ -88,7 +99,7 @@ final class CrashChild {
             if (step == last && left.decrementAndGet() == 0) {
                 switch (way) {
                     case HALT -> Runtime.getRuntime().halt(HALTED);
-                    case STALL -> standStill();
+                    case STALL -> hang();
                     case FAIL -> throw new StorageException("a call that fails, for the test");
                 }
             }
