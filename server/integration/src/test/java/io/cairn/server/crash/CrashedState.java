@@ -43,11 +43,11 @@ import java.util.Map;
  * @param identity replication ids
  * @param offset replication offset
  */
-record CrashedState(Map<String, String> values, WalIdentity identity, long offset) {
+public record CrashedState(Map<String, String> values, WalIdentity identity, long offset) {
     private static final Limits LIMITS = new Limits(16, 32, 8, 16, 32, 8);
 
     /** Directives that make a server retain its whole WAL, and use small collections and small files. */
-    static final List<String> DIRECTIVES = List.of(
+    public static final List<String> DIRECTIVES = List.of(
             "--wal-retention-bytes",
             "0",
             "--wal-segment-bytes",
@@ -74,7 +74,7 @@ record CrashedState(Map<String, String> values, WalIdentity identity, long offse
             "8");
 
     /** Recovers a directory of rows on disk, or only its log's, in this process. */
-    static Engine open(Path directory, boolean memory) throws IOException {
+    public static Engine open(Path directory, boolean memory) throws IOException {
         EngineOptions options = new EngineOptions(
                 directory,
                 memory,
@@ -91,7 +91,7 @@ record CrashedState(Map<String, String> values, WalIdentity identity, long offse
     }
 
     /** Recovers and checks the directory, which must be a copy or no longer needed. */
-    static CrashedState of(Path directory, boolean memory) throws IOException {
+    public static CrashedState of(Path directory, boolean memory) throws IOException {
         try (Engine engine = open(directory, memory)) {
             engine.context().configure(old -> old.withLimits(LIMITS));
             Contents live = recovered(engine);
@@ -138,7 +138,7 @@ record CrashedState(Map<String, String> values, WalIdentity identity, long offse
         return Contents.of(store, keyspace.state());
     }
 
-    static CommandExecutor executor() {
+    public static CommandExecutor executor() {
         List<Command> commands = new ArrayList<>(Families.commands());
         commands.addAll(DatabaseCommands.commands());
         return new ReplayExecutor(new CommandTable(commands), new Counters(Clock.SYSTEM));

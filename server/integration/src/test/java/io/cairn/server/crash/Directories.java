@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  *
  * <p><i>Immutable.</i>
  */
-final class Directories {
+public final class Directories {
     private Directories() {}
 
     private static List<Path> files(Path directory) throws IOException {
@@ -24,7 +24,7 @@ final class Directories {
         }
     }
 
-    static void delete(Path directory) throws IOException {
+    public static void delete(Path directory) throws IOException {
         if (Files.exists(directory)) {
             for (Path file : files(directory)) {
                 Files.delete(file);
@@ -33,7 +33,7 @@ final class Directories {
     }
 
     /** The modification time and a hash of the contents of every file and directory, by path. */
-    static Map<String, String> snapshot(Path directory) throws IOException {
+    public static Map<String, String> snapshot(Path directory) throws IOException {
         Map<String, String> all = new TreeMap<>();
         for (Path file : files(directory)) {
             int hash = Files.isDirectory(file) ? 0 : Arrays.hashCode(Files.readAllBytes(file));
@@ -43,7 +43,7 @@ final class Directories {
     }
 
     /** Path to a hash of the contents, of every file but locks. */
-    static Map<String, Integer> fingerprint(Path directory) throws IOException {
+    public static Map<String, Integer> fingerprint(Path directory) throws IOException {
         Map<String, Integer> prints = new TreeMap<>();
         for (Path file : files(directory)) {
             String name = file.getFileName().toString();

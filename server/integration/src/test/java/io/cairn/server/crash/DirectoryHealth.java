@@ -15,11 +15,11 @@ import java.util.stream.Stream;
  *
  * <p><i>Immutable.</i>
  */
-final class DirectoryHealth {
+public final class DirectoryHealth {
     private DirectoryHealth() {}
 
     /** Checks a stopped data directory. A server that was killed before it wrote CURRENT has left none. */
-    static void require(Path directory) throws IOException {
+    public static void require(Path directory) throws IOException {
         if (Files.exists(directory.resolve("CURRENT"))) {
             List<Finding> findings = new DirectoryCheck(directory)
                     .run().findings().stream()
@@ -30,7 +30,7 @@ final class DirectoryHealth {
     }
 
     /** Checks all data directories directly below a directory. */
-    static void requireAll(Path parent) throws IOException {
+    public static void requireAll(Path parent) throws IOException {
         try (Stream<Path> children = Files.list(parent)) {
             for (Path child : children.toList()) {
                 require(child);

@@ -281,7 +281,7 @@ final class MaxDiskSizeIT {
     @ParameterizedTest
     @CsvSource({"allkeys-lru, true", "noeviction, true", "allkeys-lru, false"})
     void anUpgradeAtTheLimitLosesNoKeyAndRefusesNoOverwrite(String policy, boolean hasHint) throws IOException {
-        unpack("/io/cairn/server/crash/former/1.0.0-at-maxdisk.zip");
+        unpack("/io/cairn/server/upgrade/former/1.0.0-at-maxdisk.zip");
         Path data = directory.resolve("data");
         if (!hasHint) {
             Files.delete(data.resolve("EVICTION")); // as after a crash soon after the first start

@@ -1,0 +1,87 @@
+package io.cairn.server.upgrade;
+
+import static io.cairn.testing.nodes.Program.CAIRN;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.NodeGroup;
+import io.cairn.testing.nodes.NumberedKeys;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.StickyClient;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.nodes.TrackingWriter;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.server.CommandRun;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Upgrades a shard of three nodes one at a time under writes, from the executable jar of the previous release.
+ * {@code -Dcairn.former=JAR} names that jar, which is too large to be part of the sources.
+ */
+class RollingUpgradeIT {
+    private static final String FORMER_JAR = System.getProperty("cairn.former", "");
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
+    /** Returns the primary once both replicas count. */
+    private Node awaitPrimary() throws IOException {
+        return testbed.nodes().awaitOne("a primary with two replicas", node -> {
+            String info = node.info();
+            return info.contains("role:master") && info.contains("counting_replicas:2");
+        });
+    }
+
+    private Node awaitWrites(TrackingWriter writer) throws IOException {
+        Node primary = awaitPrimary();
+        writer.awaitWritesWithout(testbed.nodes().without(primary).get(0), 21);
+        return primary;
+    }
+
+    private static void upgrade(Node node) throws IOException {
+        node.stop();
+        node.program(CAIRN).start();
+    }
+
+    @Test
+    void losesNoWriteAndNeedsNoFullResync() throws IOException {
+        assumeTrue(!FORMER_JAR.isEmpty(), "-Dcairn.former does not name the jar of the previous release");
+        Program release = Program.jar(Path.of(FORMER_JAR));
+        NodeGroup nodes = testbed.add(3, release, "--cluster-enabled", "yes", "--min-replicas-to-ack", "1")
+                .start();
+        CommandRun.of("cluster", "create", nodes.get(0), nodes.get(1), nodes.get(2))
+                .exited(0);
+        TrackingWriter writer = new TrackingWriter(StickyClient.of(nodes, 1_000), new NumberedKeys("key:"), 10);
+        try (writer) {
+            Node former = awaitWrites(writer);
+            List<Node> replicas = nodes.without(former);
+            for (Node replica : replicas) {
+                upgrade(replica);
+                awaitWrites(writer);
+            }
+            assertEquals("OK", replicas.get(0).call("CLUSTER", "FAILOVER"));
+            Await.await("the failover", () -> awaitPrimary() != former);
+            Node mixed = awaitWrites(writer);
+            // A type is refused while a member lacks it, as release 1.0 does JSON.
+            boolean lacksJson =
+                    Await.field(former.text("INFO", "server"), "cairn_version").startsWith("1.0.");
+            String reply = mixed.reply("JSON.SET", "document", "$", "{}");
+            assertTrue(reply.startsWith(lacksJson ? "Failure" : "OK"), reply);
+            CommandRun.of("check-replicas", "-p", mixed.port()).exited(0);
+            upgrade(former);
+            awaitWrites(writer).awaitReply("OK", "JSON.SET", "document", "$", "{}");
+        }
+        Node primary = awaitPrimary();
+        writer.assertNoneLost(testbed.closeLater(new StickyClient(primary::port, Await.PATIENCE_MILLIS)));
+        CommandRun.of("check-replicas", "-p", primary.port()).exited(0);
+        for (Node node : nodes) {
+            assertEquals("0", Await.field(node.text("INFO", "stats"), "sync_full"));
+        }
+    }
+}
