@@ -10,7 +10,7 @@ import java.util.Arrays;
  */
 public final class RequiredType {
     private static final ValueType[] WITH_PREFIX = Arrays.stream(ValueType.values())
-            .filter(type -> type.isNewerThan(ValueType.BASELINE))
+            .filter(type -> type.isNewerThan(ValueType.BASELINE) && type != ValueType.TYPED_VECTORS)
             .toArray(ValueType[]::new);
 
     /** The index of the payload among the arguments of RESTORE. */

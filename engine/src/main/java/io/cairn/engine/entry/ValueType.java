@@ -24,7 +24,13 @@ public enum ValueType {
      * The definitions of search indexes. No key has this type, but like a module type it must be kept from the
      * releases that lack it.
      */
-    INDEX("ft_index0", 8, "search", "ft.");
+    INDEX("ft_index0", 8, "search", "ft."),
+
+    /**
+     * The definitions with vectors other than FLOAT32. Release 1.2 keeps them but cannot search them, so this type is
+     * only announced by replicas, and never recorded in a file.
+     */
+    TYPED_VECTORS("ft_vectors", 9, "search", "ft.");
 
     /** The RDB type of all values that are transferred as a {@link ModuleValue}. */
     public static final int RDB_MODULE = 7;
@@ -113,7 +119,7 @@ public enum ValueType {
 
     /** Returns the types that a key can have. */
     public static List<ValueType> ofKeys() {
-        return Arrays.stream(BY_CODE).filter(type -> type != INDEX).toList();
+        return Arrays.stream(BY_CODE).filter(INDEX::isNewerThan).toList();
     }
 
     /** Returns the module types that a key can have. */

@@ -2,6 +2,7 @@ package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.entry.JsonDialect;
 import io.cairn.engine.entry.RequiredType;
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import org.jspecify.annotations.Nullable;
 
@@ -163,7 +164,12 @@ public final class BatchMode {
 
     /** Returns why a client's command must not be logged, as an error reply, or null if it may be. */
     public @Nullable String refusesEffect(byte[][] effect) {
-        return stream ? null : context.admission().refusal(RequiredType.of(effect));
+        return refusesType(RequiredType.of(effect));
+    }
+
+    /** Returns why a client must not use a type, as an error reply, or null if it may. */
+    public @Nullable String refusesType(ValueType type) {
+        return stream ? null : context.admission().refusal(type);
     }
 
     /** Returns the maximum size of a value. A stream is not limited, because its commands have already succeeded. */

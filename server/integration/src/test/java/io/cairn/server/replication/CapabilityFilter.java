@@ -25,11 +25,16 @@ public final class CapabilityFilter implements AutoCloseable {
     }
 
     public CapabilityFilter(int primaryPort, String capability) throws IOException {
+        this(primaryPort, capability, "x".repeat(capability.length()));
+    }
+
+    /** The replacement must have the length of the capability. */
+    public CapabilityFilter(int primaryPort, String capability, String replacement) throws IOException {
         start(() -> {
             while (true) {
                 Socket replica = listener.accept();
                 Socket primary = new Socket(InetAddress.getLoopbackAddress(), primaryPort);
-                start(() -> copy(replica, primary, text -> text.replace(capability, "x".repeat(capability.length()))));
+                start(() -> copy(replica, primary, text -> text.replace(capability, replacement)));
                 start(() -> copy(primary, replica, text -> text));
             }
         });
