@@ -58,6 +58,11 @@ public final class VectorFormat extends KnnVectorsFormat {
         return segment.getAttribute(GRAPHS) != null;
     }
 
+    /** Returns whether the score of a graph's result says nothing about its order. */
+    public static boolean hasOverflowed(float score) {
+        return score == 0 || score == Float.MAX_VALUE;
+    }
+
     /** Returns the neighbours per node that Lucene uses for the option M. */
     static int neighbours(VectorSpace space) {
         return Math.max(2, Math.min(space.m(), MAX_M));
@@ -69,23 +74,27 @@ public final class VectorFormat extends KnnVectorsFormat {
             return flat.fieldsWriter(state);
         }
         state.segmentInfo.putAttribute(GRAPHS + state.segmentSuffix, "");
-        return new Lucene99HnswVectorsWriter(
+        return new DistinctVectorsWriter(
                 state,
-                neighbours(space),
-                Math.min(space.efConstruction(), MAX_EF_CONSTRUCTION),
-                flat.fieldsWriter(state),
-                1,
-                null);
+                new Lucene99HnswVectorsWriter(
+                        state,
+                        neighbours(space),
+                        Math.min(space.efConstruction(), MAX_EF_CONSTRUCTION),
+                        flat.fieldsWriter(state),
+                        1,
+                        null));
     }
 
     @Override
     public KnnVectorsReader fieldsReader(SegmentReadState state) throws IOException {
         boolean hasGraph = state.segmentInfo.getAttribute(GRAPHS + state.segmentSuffix) != null;
-        return hasGraph ? new Lucene99HnswVectorsReader(state, flat.fieldsReader(state)) : flat.fieldsReader(state);
+        return hasGraph
+                ? DistinctVectorsReader.open(state, new Lucene99HnswVectorsReader(state, flat.fieldsReader(state)))
+                : flat.fieldsReader(state);
     }
 
     @Override
     public int getMaxDimensions(String fieldName) {
-        return VectorSpace.MAX_DIMENSIONS;
+        return 2 * VectorSpace.MAX_DIMENSIONS; // a FLOAT64 takes two floats
     }
 }

@@ -41,13 +41,14 @@ record VectorScorer(BooleanSupplier isClosing) implements FlatVectorsScorer {
         throw new UnsupportedOperationException("an index has no vectors of bytes");
     }
 
-    /** Returns the same score as the function, which is higher for nearer vectors and never negative. */
+    /** Returns the same score as the function, which is higher for nearer vectors and never negative. An overflow gives 0 or the largest float. */
     private static float similarity(VectorSimilarityFunction function, float[] one, float[] other) {
-        return switch (function) {
+        float score = switch (function) {
             case EUCLIDEAN -> 1 / (1 + VectorMath.squareDistance(one, other));
             case MAXIMUM_INNER_PRODUCT -> VectorUtil.scaleMaxInnerProductScore(VectorMath.dotProduct(one, other));
             default -> function.compare(one, other);
         };
+        return Float.isFinite(score) ? score : Float.MAX_VALUE;
     }
 
     /** Compares nodes with each other. A reader returns each vector in the same array, so each side has its own. */

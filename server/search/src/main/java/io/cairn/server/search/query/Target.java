@@ -10,7 +10,7 @@ import io.cairn.server.search.schema.Field;
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record Target(Field field, float[] vector) {
     /** Returns the distance to a vector of the field. */
-    public float distance(float[] other) {
+    public double distance(float[] other) {
         return field.space().distance(vector, other);
     }
 }

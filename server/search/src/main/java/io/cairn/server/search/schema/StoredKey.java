@@ -249,19 +249,19 @@ public final class StoredKey {
     }
 
     private float[] jsonVector(Field field, JsonValue array) {
-        float[] vector = new float[field.space().dimensions()];
+        double[] vector = new double[field.space().dimensions()];
         valid(
                 array.kind() == JsonValue.Kind.ARRAY && json().count(array) == vector.length,
                 array,
                 "Invalid vector length",
                 field);
-        count((long) Float.BYTES * vector.length);
+        count((long) field.space().type().bytes() * vector.length);
         Items items = json().items(array, 0);
         for (int i = 0; items.next(); i++) {
-            vector[i] = (float) valid(items.value().isNumber(), items.value(), "Invalid vector element", field)
+            vector[i] = valid(items.value().isNumber(), items.value(), "Invalid vector element", field)
                     .asDouble();
         }
-        return vector(field, () -> field.space().prepare(vector));
+        return vector(field, () -> field.space().convert(vector));
     }
 
     // ---- for replies
@@ -293,6 +293,20 @@ public final class StoredKey {
             case STRING -> string(first);
             case INTEGER, ARRAY, OBJECT -> text(List.of(first), false);
         };
+    }
+
+    /** Returns the first match of a JSON path as a number, or NaN if it is neither a number nor a boolean. */
+    public double number(Property property) {
+        JsonSelector path = property.path();
+        List<JsonValue> matches = json == null || path == null ? List.of() : path.select(call, json);
+        if (matches.isEmpty()) {
+            return Double.NaN;
+        }
+        JsonValue first = matches.get(0);
+        if (first.kind() == JsonValue.Kind.BOOLEAN) {
+            return first.isTrue() ? 1 : 0;
+        }
+        return first.isNumber() ? first.asDouble() + 0.0 : Double.NaN;
     }
 
     /** Passes on all fields of the hash, or {@code $} with the JSON document. */

@@ -4,7 +4,6 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import org.apache.lucene.internal.vectorization.VectorUtilSupport;
 import org.apache.lucene.util.Constants;
-import org.apache.lucene.util.VectorUtil;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,12 +35,57 @@ public final class VectorMath {
 
     /** Returns the dot product of two vectors of the same length. */
     public static float dotProduct(float[] one, float[] other) {
-        return SIMD == null ? VectorUtil.dotProduct(one, other) : SIMD.dotProduct(one, other);
+        return SIMD == null ? scalarDotProduct(one, other) : SIMD.dotProduct(one, other);
     }
 
     /** Returns the squared Euclidean distance of two vectors of the same length. */
     public static float squareDistance(float[] one, float[] other) {
-        return SIMD == null ? VectorUtil.squareDistance(one, other) : SIMD.squareDistance(one, other);
+        return SIMD == null ? scalarSquareDistance(one, other) : SIMD.squareDistance(one, other);
+    }
+
+    // Lucene's scalar functions assert a finite result, which large components do not give. Four independent sums let
+    // the processor overlap the additions.
+
+    private static float scalarDotProduct(float[] one, float[] other) {
+        float a = 0;
+        float b = 0;
+        float c = 0;
+        float d = 0;
+        int i = 0;
+        for (; i < one.length - 3; i += 4) {
+            a += one[i] * other[i];
+            b += one[i + 1] * other[i + 1];
+            c += one[i + 2] * other[i + 2];
+            d += one[i + 3] * other[i + 3];
+        }
+        float sum = a + b + c + d;
+        for (; i < one.length; i++) {
+            sum += one[i] * other[i];
+        }
+        return sum;
+    }
+
+    private static float scalarSquareDistance(float[] one, float[] other) {
+        float a = 0;
+        float b = 0;
+        float c = 0;
+        float d = 0;
+        int i = 0;
+        for (; i < one.length - 3; i += 4) {
+            a += square(one[i] - other[i]);
+            b += square(one[i + 1] - other[i + 1]);
+            c += square(one[i + 2] - other[i + 2]);
+            d += square(one[i + 3] - other[i + 3]);
+        }
+        float sum = a + b + c + d;
+        for (; i < one.length; i++) {
+            sum += square(one[i] - other[i]);
+        }
+        return sum;
+    }
+
+    private static float square(float number) {
+        return number * number;
     }
 
     private static @Nullable VectorUtilSupport select() {

@@ -12,16 +12,18 @@ import java.util.Set;
 /**
  * The options of a vector field.
  *
+ * <p>A <em>prepared</em> vector is an array of floats, the only type that Lucene has for real numbers. For FLOAT64 it
+ * has a second half with the rounding errors of the first. Together they have 48 bits, more than a reply shows, and
+ * the second half is too small to mislead a graph.
+ *
  * <p><i>Immutable.</i>
  *
  * @param hasGraph whether the algorithm is HNSW rather than FLAT
  */
-public record VectorSpace(int dimensions, Metric metric, boolean hasGraph, int m, int efConstruction, int efRuntime) {
+public record VectorSpace(
+        VectorType type, int dimensions, Metric metric, boolean hasGraph, int m, int efConstruction, int efRuntime) {
     /** The largest number of dimensions. */
     public static final int MAX_DIMENSIONS = 32_768;
-
-    /** Below this squared length no distance overflows a float. */
-    private static final double MAX_SQUARED_LENGTH = 1e37;
 
     private static final Set<String> OPTIONS = Set.of(
             IndexSchema.ALGORITHM,
@@ -56,14 +58,16 @@ public record VectorSpace(int dimensions, Metric metric, boolean hasGraph, int m
                 throw SearchErrors.of("Bad arguments for algorithm " + algorithm + ": " + option);
             }
         }
-        if (!required(options, "TYPE").equals("FLOAT32")) {
-            throw SearchErrors.unsupported("the vector type " + options.get("TYPE"));
+        String type = required(options, "TYPE");
+        if (Arrays.stream(VectorType.values()).noneMatch(known -> known.name().equals(type))) {
+            throw SearchErrors.unsupported("the vector type " + type);
         }
         String metric = required(options, "DISTANCE_METRIC");
         if (Arrays.stream(Metric.values()).noneMatch(known -> known.name().equals(metric))) {
             throw SearchErrors.of("Bad arguments for vector similarity DISTANCE_METRIC: Unknown argument");
         }
         return new VectorSpace(
+                VectorType.valueOf(type),
                 number("DIM", required(options, "DIM"), MAX_DIMENSIONS),
                 Metric.valueOf(metric),
                 algorithm.equals("HNSW"),
@@ -91,40 +95,69 @@ public record VectorSpace(int dimensions, Metric metric, boolean hasGraph, int m
     }
 
     /**
-     * Decodes little-endian floats, and {@linkplain #prepare prepares} them.
+     * Decodes little-endian components, and {@linkplain #prepare prepares} them.
      *
      * @throws IllegalArgumentException if they are not a vector of this space
      */
     public float[] decode(byte[] blob) {
-        if (blob.length != dimensions * Float.BYTES) {
+        if (blob.length != dimensions * type.bytes()) {
             throw new IllegalArgumentException("vector blob size (" + blob.length
-                    + ") does not match index's expected size (" + dimensions * Float.BYTES + ").");
+                    + ") does not match index's expected size (" + dimensions * type.bytes() + ").");
         }
-        float[] vector = new float[dimensions];
-        ByteBuffer.wrap(blob).order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer().get(vector);
+        ByteBuffer in = ByteBuffer.wrap(blob).order(ByteOrder.LITTLE_ENDIAN);
+        double[] vector = new double[dimensions];
+        for (int i = 0; i < dimensions; i++) {
+            vector[i] = type.read(in);
+        }
         return prepare(vector);
     }
 
-    /** Checks a vector and, for COSINE, normalizes it in place, so that the dot product is the cosine. */
-    float[] prepare(float[] vector) {
+    /** Rounds the numbers of a JSON array in place, and {@linkplain #prepare prepares} them. */
+    float[] convert(double[] numbers) {
+        Arrays.setAll(numbers, i -> type.round(numbers[i]));
+        return prepare(numbers);
+    }
+
+    /** Checks a vector and, for COSINE, normalizes it, so that the dot product is the cosine. */
+    private float[] prepare(double[] vector) {
         double squares = 0;
-        for (float component : vector) {
-            squares += (double) component * component;
+        for (double component : vector) {
+            if (!Float.isFinite((float) component)) {
+                throw new IllegalArgumentException("vector has a component that is too large or not a number.");
+            }
+            squares += component * component;
         }
-        if (Double.isNaN(squares) || squares > MAX_SQUARED_LENGTH) {
-            throw new IllegalArgumentException("vector has a component that is too large or not a number.");
-        }
-        if (metric == Metric.COSINE && squares > 0) {
-            double length = Math.sqrt(squares);
-            for (int i = 0; i < vector.length; i++) {
-                vector[i] = (float) (vector[i] / length);
+        double length = metric == Metric.COSINE && squares > 0 ? Math.sqrt(squares) : 1;
+        float[] prepared = new float[type == VectorType.FLOAT64 ? 2 * dimensions : dimensions];
+        for (int i = 0; i < dimensions; i++) {
+            double component = vector[i] / length;
+            prepared[i] = (float) component;
+            if (type == VectorType.FLOAT64) {
+                prepared[dimensions + i] = (float) (component - prepared[i]);
             }
         }
-        return vector;
+        return prepared;
     }
 
     /** Returns the distance of two prepared vectors: the squared one for L2, and otherwise 1 minus the dot product. */
-    public float distance(float[] one, float[] other) {
-        return metric == Metric.L2 ? VectorMath.squareDistance(one, other) : 1 - VectorMath.dotProduct(one, other);
+    public double distance(float[] one, float[] other) {
+        if (type != VectorType.FLOAT64) {
+            float distance =
+                    metric == Metric.L2 ? VectorMath.squareDistance(one, other) : 1 - VectorMath.dotProduct(one, other);
+            if (Float.isFinite(distance)) {
+                return distance;
+            }
+        }
+        double sum = 0;
+        for (int i = 0; i < dimensions; i++) {
+            double a = component(one, i);
+            double b = component(other, i);
+            sum += metric == Metric.L2 ? (a - b) * (a - b) : a * b;
+        }
+        return metric == Metric.L2 ? sum : 1 - sum;
+    }
+
+    private double component(float[] prepared, int index) {
+        return (double) prepared[index] + (type == VectorType.FLOAT64 ? prepared[dimensions + index] : 0);
     }
 }

@@ -110,7 +110,10 @@ final class Nearest {
         leaf.reader().searchNearestVectors(field, target.vector(), collector, accepted);
         boolean isComplete = !collector.earlyTerminated();
         ScoreDoc[] found = collector.topDocs().scoreDocs;
-        if (!isComplete || found.length < knn.count()) {
+        if (!isComplete
+                || found.length < knn.count()
+                || VectorFormat.hasOverflowed(found[0].score)
+                || VectorFormat.hasOverflowed(found[knn.count() - 1].score)) {
             return false;
         }
         for (int doc : Arrays.stream(found)
@@ -128,7 +131,7 @@ final class Nearest {
         if (vector == null) {
             return;
         }
-        float distance = target.distance(vector);
+        double distance = target.distance(vector);
         if (best.size() == knn.count() && distance < best.element().distance()) {
             best.remove();
         }
