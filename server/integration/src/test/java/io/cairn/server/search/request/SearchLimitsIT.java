@@ -24,7 +24,8 @@ final class SearchLimitsIT {
     private static final List<String> OPTIONS = List.of(
             ("NOCONTENT WITHSCORES WITHSORTKEYS VERBATIM LIMIT 0 1 2 3 -1 x|LIMIT 1 2|SORTBY n DESC|SORTBY t|SORTBY 2 @n DESC|"
                             + "RETURN 3 n AS m|RETURN 1 $|LOAD *|LOAD 2 @t @__key|GROUPBY 1 @k|GROUPBY 0|REDUCE COUNT 0|REDUCE TOLIST 1 @n AS n|REDUCE QUANTILE 2 @n 1|"
-                            + "REDUCE FIRST_VALUE 3 @n BY @k|APPLY @n*2 AS n|APPLY upper(@k)|FILTER @n>1|FILTER n 0 5|INKEYS 1 f1|INFIELDS 1 t|DIALECT 2|DIALECT 3|PARAMS 2 a b|ADDSCORES|MAX 2")
+                            + "REDUCE FIRST_VALUE 3 @n BY @k|APPLY @n*2 AS n|APPLY upper(@k)|FILTER @n>1|FILTER n 0 5|INKEYS 1 f1|INFIELDS 1 t|DIALECT 2|DIALECT 3|PARAMS 2 a b|ADDSCORES|MAX 2|"
+                            + "HIGHLIGHT|HIGHLIGHT FIELDS 1 t TAGS a b|SUMMARIZE|SUMMARIZE FIELDS 1 t FRAGS 0 LEN 0|SLOP 0|INORDER|SCORER TFIDF|APPLY split(@k) AS k")
                     .split("\\|"));
 
     private final SearchServer s = new SearchServer("--engine", "memory", "--wal", "no");
@@ -89,7 +90,9 @@ final class SearchLimitsIT {
     @Test
     void expandsAPatternCompletelyOrNotAtAll() {
         assertEquals("[1111]", s.text("FT.SEARCH i word2* LIMIT 0 0"));
-        assertRefused("Max prefix expansions limit was reached", "FT.SEARCH i word* LIMIT 0 0");
+        assertEquals("[10100]", s.text("FT.SEARCH i word* LIMIT 0 0"));
+        assertEquals("[10100, k77]", s.text("FT.SEARCH i ? NOCONTENT LIMIT 0 1 DIALECT 2", "*ord* ~word77"));
+        assertRefused("Max prefix expansions limit was reached", "FT.SEARCH i ? SLOP 1", "word* other");
     }
 
     /** The query compares every term with 500 patterns, which takes far longer than a millisecond on any machine. */

@@ -207,6 +207,9 @@ final class ExpressionParser {
             } while (accept(","));
             expect(")");
         }
+        if (name.equals("matched_terms")) {
+            usesProperty.accept(Plan.MATCHED_TERMS);
+        }
         return Functions.call(name, arguments);
     }
 

@@ -27,6 +27,9 @@ public final class Plan {
     static final String KEY = "__key";
     static final String SCORE = "__score";
 
+    /** An expression with {@code matched_terms} reports this as a property that it uses. */
+    static final String MATCHED_TERMS = "matched_terms()";
+
     private static final int MAX_STEPS = 128;
     private static final int MAX_PROPERTIES = 1024;
     private static final int DEFAULT_SORTED_ROWS = 10;
@@ -48,6 +51,7 @@ public final class Plan {
     private final Set<String> known = new HashSet<>();
     private boolean isGrouped;
     private boolean loadsAll;
+    private boolean loadsMatchedTerms;
     private boolean addsScores;
     private boolean hasCursor;
     private int rowsPerRead = DEFAULT_ROWS_PER_READ;
@@ -63,7 +67,7 @@ public final class Plan {
                 throw SearchErrors.of("An aggregation is limited to " + MAX_STEPS + " steps");
             }
         }
-        query = options.query(ByteText.of(args[2]));
+        query = options.query(ByteText.of(args[2]), addsScores);
         if (query.distance() != null) {
             known.add(query.distance().name());
         }
@@ -71,11 +75,35 @@ public final class Plan {
             known.add(SCORE);
         }
         clauses.forEach(Runnable::run);
+        sortBeforeLimits();
         for (int i = 0; i < steps.size(); i++) {
             if (steps.get(i) instanceof Step.Sort sort && sort.max() == NO_MAX) {
                 steps.set(i, new Step.Sort(sort.keys(), sortedRows(steps.subList(i + 1, steps.size()))));
             }
         }
+    }
+
+    /** LIMIT and SORTBY without a GROUPBY between them are one step, which sorts first and uses the last LIMIT. */
+    private void sortBeforeLimits() {
+        for (int from = 0, to; from < steps.size(); from = to + 1) {
+            List<Step> rest = steps.subList(from, steps.size());
+            List<Step> stage = rest.subList(0, indexOf(Step.Group.class, rest));
+            int sort = indexOf(Step.Sort.class, stage);
+            List<Step> limits =
+                    stage.stream().filter(Step.Limit.class::isInstance).toList();
+            if (sort < stage.size() && !limits.isEmpty()) {
+                stage.subList(0, sort).removeIf(Step.Limit.class::isInstance);
+                if (indexOf(Step.Limit.class, stage) == stage.size()) {
+                    stage.add(indexOf(Step.Sort.class, stage) + 1, limits.get(limits.size() - 1));
+                }
+            }
+            to = from + stage.size();
+        }
+    }
+
+    /** Returns the index of the first step of a kind, or else the number of steps. */
+    private static int indexOf(Class<? extends Step> kind, List<Step> steps) {
+        return (int) steps.stream().takeWhile(step -> !kind.isInstance(step)).count();
     }
 
     /** Returns how many rows a SORTBY must keep for the next LIMIT, or the default if there is none. */
@@ -106,6 +134,7 @@ public final class Plan {
                 Step limit = new Step.Limit(in.number(0, Integer.MAX_VALUE), in.number(0, Long.MAX_VALUE / 2));
                 clauses.add(() -> steps.add(limit));
             }
+            case "HIGHLIGHT", "SUMMARIZE" -> throw SearchErrors.unsupported(option + " in FT.AGGREGATE");
             case "ADDSCORES" -> addsScores = true;
             case "WITHCURSOR" -> parseCursor(in);
             default -> options.parse(option, in);
@@ -223,6 +252,10 @@ public final class Plan {
 
     /** Makes sure that the rows at the current step can have a property. */
     private void use(String name) {
+        if (name.equals(MATCHED_TERMS)) {
+            loadsMatchedTerms = true;
+            return;
+        }
         if (known.contains(name)) {
             return;
         }
@@ -268,6 +301,10 @@ public final class Plan {
 
     boolean loadsAll() {
         return loadsAll;
+    }
+
+    boolean loadsMatchedTerms() {
+        return loadsMatchedTerms;
     }
 
     boolean addsScores() {

@@ -3,6 +3,7 @@ package io.cairn.server.search.aggregate;
 import io.cairn.engine.entry.ByteText;
 import io.cairn.server.command.Reply;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,11 @@ final class Row {
     private static final int OVERHEAD_BYTES = 512;
 
     private final Map<String, @Nullable Object> values = new LinkedHashMap<>();
+
+    /** The JSON texts that the reply has instead of some values. */
+    private final Map<String, String> texts = new HashMap<>();
+
+    private List<String> matchedTerms = List.of();
 
     @Nullable
     Object get(String name) {
@@ -26,10 +32,29 @@ final class Row {
 
     void put(String name, @Nullable Object value) {
         values.put(name, value);
+        texts.remove(name);
+    }
+
+    /** Adds a property whose text in the reply differs from the value that the steps use. */
+    void put(String name, @Nullable Object value, String text) {
+        values.put(name, value);
+        texts.put(name, text);
+    }
+
+    /** Returns the terms of the query that the document has, if the plan asks for them. */
+    List<String> matchedTerms() {
+        return matchedTerms;
+    }
+
+    void matchedTerms(List<String> terms) {
+        matchedTerms = terms;
     }
 
     long heapBytes() {
-        long bytes = OVERHEAD_BYTES;
+        long bytes = OVERHEAD_BYTES + (matchedTerms.isEmpty() ? 0 : Values.heapBytes(matchedTerms));
+        for (String text : texts.values()) {
+            bytes += Values.heapBytes(text);
+        }
         for (Map.Entry<String, @Nullable Object> entry : values.entrySet()) {
             bytes += Values.heapBytes(entry.getKey()) + Values.heapBytes(entry.getValue());
         }
@@ -40,7 +65,7 @@ final class Row {
         List<Reply> fields = new ArrayList<>(2 * values.size());
         values.forEach((name, value) -> {
             fields.add(Reply.bulk(ByteText.bytes(name)));
-            fields.add(Values.reply(value));
+            fields.add(Values.reply(texts.containsKey(name) ? texts.get(name) : value));
         });
         return new Reply.Pairs(fields);
     }

@@ -3,6 +3,7 @@ package io.cairn.server.search.aggregate;
 import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.IndexSchema.Kind;
 import io.cairn.server.search.query.Condition;
+import io.cairn.server.search.query.Keyword;
 import io.cairn.server.search.query.Query;
 import io.cairn.server.search.schema.Analyzer;
 import io.cairn.server.search.schema.Document;
@@ -16,6 +17,9 @@ import io.cairn.server.search.view.KeyReader;
 import io.cairn.server.search.view.View;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +34,9 @@ final class RowLoader {
     RowLoader(Plan plan, View view) {
         this.plan = plan;
         this.view = view;
-        this.readsKeys = plan.loadsAll() || plan.loads().stream().anyMatch(load -> !isKey(load) && !isColumn(load));
+        this.readsKeys = plan.loadsAll()
+                || plan.loadsMatchedTerms()
+                || plan.loads().stream().anyMatch(load -> !isKey(load) && !isColumn(load));
     }
 
     private static boolean isKey(Plan.Load load) {
@@ -95,6 +101,9 @@ final class RowLoader {
                 }
             });
         }
+        if (stored != null && plan.loadsMatchedTerms()) {
+            row.matchedTerms(matchedTerms(changed == null ? stored.document() : changed));
+        }
         Heap whileReading = stored == null ? null : new Heap(keys.call().batch().needs());
         for (Plan.Load load : plan.loads()) {
             view.deadline().step();
@@ -108,6 +117,14 @@ final class RowLoader {
                 }
                 value = read(load.property(), stored);
                 whileReading.add(Values.heapBytes(value));
+                byte[] text = hasOwnText(load.property(), value)
+                        ? stored.property(load.property(), plan.options().isMultiValue())
+                        : null;
+                if (text != null) {
+                    whileReading.add(2L * text.length);
+                    row.put(load.property().name(), value, ByteText.of(text));
+                    continue;
+                }
             }
             putIfPresent(
                     row, load.property().name(), field != null && load.isImplicit() ? field.normalized(value) : value);
@@ -115,8 +132,33 @@ final class RowLoader {
         return row;
     }
 
-    private @Nullable Object read(Property property, StoredKey stored) {
-        byte[] bytes = stored.property(property, plan.options().isMultiValue());
+    /** The reply has all matches of a path from dialect 3 on, and all digits of an integer that a double rounds. */
+    private boolean hasOwnText(Property property, @Nullable Object value) {
+        return plan.options().isMultiValue()
+                || (property.path() != null
+                        && value instanceof Double number
+                        && Math.abs(number) >= Values.MIN_ROUNDED_INTEGER);
+    }
+
+    private List<String> matchedTerms(Document document) {
+        Set<String> terms = new LinkedHashSet<>();
+        for (Keyword keyword : Keyword.of(plan.query().condition())) {
+            view.deadline().check();
+            for (Field field : keyword.terms().fields()) {
+                keyword.terms()
+                        .found(document, field)
+                        .forEach(term -> terms.add(term.replace(Analyzer.STEM_MARK, '+')));
+            }
+        }
+        return terms.stream().limit(Functions.MAX_MATCHED_TERMS).toList();
+    }
+
+    private static @Nullable Object read(Property property, StoredKey stored) {
+        double typed = stored.number(property);
+        if (!Double.isNaN(typed)) {
+            return typed;
+        }
+        byte[] bytes = stored.property(property, false);
         if (bytes == null) {
             return null;
         }

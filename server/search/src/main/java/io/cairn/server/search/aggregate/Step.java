@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +57,7 @@ sealed interface Step {
 
     /** APPLY. */
     record Apply(Expression expression, String name) implements Step {
-        private static final int SHORT_BYTES = 4096;
+        private static final int SHORT_BYTES = 8192;
 
         /** A row has no reservation while it passes through the steps, each of which could copy a long string. */
         private static final int MAX_ROW_BYTES = 8 << 20;
@@ -69,9 +70,7 @@ sealed interface Step {
                     run.deadline.check();
                     Object value = expression.of(row);
                     row.put(name, value);
-                    if (value instanceof String text
-                            && text.length() > SHORT_BYTES
-                            && row.heapBytes() > MAX_ROW_BYTES) {
+                    if (Values.heapBytes(value) > SHORT_BYTES && row.heapBytes() > MAX_ROW_BYTES) {
                         throw SearchErrors.of(
                                 "A row with the results of APPLY is limited to " + MAX_ROW_BYTES + " bytes");
                     }
@@ -187,15 +186,25 @@ sealed interface Step {
             }
         }
 
-        private Identity identity(Row row) {
-            List<@Nullable Object> values = new ArrayList<>(names.size());
-            for (String name : names) {
-                if (row.get(name) instanceof List<?>) {
-                    throw SearchErrors.unsupported("GROUPBY on a list");
+        /** Passes on the groups of a row: one for each combination of the elements of its lists. */
+        private void eachIdentity(Row row, Consumer<Identity> each) {
+            int[] chosen = new int[names.size()];
+            for (boolean isLast = false; !isLast; ) {
+                List<@Nullable Object> values = new ArrayList<>(names.size());
+                isLast = true;
+                for (int i = 0; i < chosen.length; i++) {
+                    Object value = row.get(names.get(i));
+                    if (value instanceof List<?> list) {
+                        value = list.isEmpty() ? null : list.get(chosen[i]);
+                        if (isLast && !list.isEmpty()) { // the indexes advance like the digits of a counter
+                            chosen[i] = (chosen[i] + 1) % list.size();
+                            isLast = chosen[i] == 0;
+                        }
+                    }
+                    values.add(value);
                 }
-                values.add(row.get(name));
+                each.accept(new Identity(values));
             }
-            return new Identity(values);
         }
 
         private Row row(Identity identity, List<Reducer> states) {
@@ -216,7 +225,12 @@ sealed interface Step {
 
                 @Override
                 public boolean add(Row row) {
-                    Identity identity = identity(row);
+                    eachIdentity(row, identity -> add(row, identity));
+                    return true;
+                }
+
+                private void add(Row row, Identity identity) {
+                    run.deadline.step();
                     List<Reducer> states = groups.get(identity);
                     long grown = 0;
                     if (states == null) {
@@ -230,7 +244,6 @@ sealed interface Step {
                     }
                     bytes += grown;
                     run.heap.add(grown);
-                    return true;
                 }
 
                 @Override

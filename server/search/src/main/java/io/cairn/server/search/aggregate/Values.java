@@ -16,6 +16,9 @@ public final class Values {
     /** The heap of a value apart from its bytes, including its place in a collection and in a reply. */
     private static final int OVERHEAD_BYTES = 128;
 
+    /** From here on, a double cannot hold every integer. */
+    static final double MIN_ROUNDED_INTEGER = 0x1p53;
+
     private Values() {}
 
     /** Orders values for sorting. Null comes last in both directions, and numbers precede strings. */
@@ -49,8 +52,8 @@ public final class Values {
             return Boolean.compare(one != null, other != null);
         }
         if (one instanceof Double || other instanceof Double) {
-            double number = numberOrNan(one);
-            double otherNumber = numberOrNan(other);
+            double number = operand(one);
+            double otherNumber = operand(other);
             if (!Double.isNaN(number) && !Double.isNaN(otherNumber)) {
                 return Double.compare(number + 0.0, otherNumber + 0.0);
             }
@@ -64,8 +67,13 @@ public final class Values {
                 : value instanceof String text ? Numerals.parse(text) : Double.NaN;
     }
 
+    /** Like {@link #numberOrNan}, for an expression, in which the empty string counts as 0. */
+    static double operand(@Nullable Object value) {
+        return "".equals(value) ? 0 : numberOrNan(value);
+    }
+
     static double number(@Nullable Object value) {
-        double number = numberOrNan(value);
+        double number = operand(value);
         if (Double.isNaN(number) && !(value instanceof Double)) {
             throw SearchErrors.of("Could not convert value to a number");
         }

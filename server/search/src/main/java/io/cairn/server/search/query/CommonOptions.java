@@ -20,6 +20,8 @@ import java.util.Set;
 public final class CommonOptions {
     private static final int MAX_DIALECT = 4;
     private static final int FIRST_MULTI_VALUE_DIALECT = 3;
+    private static final Map<String, Scoring> SCORERS = Map.of(
+            "BM25STD", Scoring.BM25STD, "BM25", Scoring.BM25STD, "TFIDF", Scoring.TFIDF, "DOCSCORE", Scoring.DOCSCORE);
 
     private final Schema schema;
     private final Map<String, String> parameters = new HashMap<>();
@@ -28,6 +30,9 @@ public final class CommonOptions {
     private boolean isVerbatim;
     private Analyzer analyzer;
     private List<Field> textFields;
+    private int slop = -1;
+    private boolean isOrdered;
+    private String scorer = "BM25STD";
 
     /** Starts with the defaults of the server and the index. */
     public CommonOptions(Schema schema, int dialect, long timeoutMillis) {
@@ -48,12 +53,12 @@ public final class CommonOptions {
             case "NOSTOPWORDS" -> analyzer = new Analyzer(analyzer.language(), Set.of());
             case "LANGUAGE" -> parseLanguage(in.next());
             case "INFIELDS" -> parseTextFields(in.counted());
-            case "SCORER" -> requireOneOf(option, in.next(), "BM25STD", "BM25");
-            case "FORMAT" -> requireOneOf(option, in.next(), "STRING");
-            case "SLOP" -> requireOneOf(option, in.next(), "-1");
+            case "SCORER" -> scorer = in.next().toUpperCase(Locale.ROOT);
+            case "FORMAT" -> parseFormat(in.next());
+            case "SLOP" -> slop = (int) in.number(-1, Integer.MAX_VALUE);
+            case "INORDER" -> isOrdered = true;
             case "WITHCOUNT", "WITHOUTCOUNT" -> {} // the total is always exact
-            case "INORDER", "HIGHLIGHT", "SUMMARIZE", "EXPLAINSCORE", "EXPANDER", "PAYLOAD" ->
-                throw SearchErrors.unsupported(option);
+            case "EXPLAINSCORE", "EXPANDER", "PAYLOAD" -> throw SearchErrors.unsupported(option);
             default -> throw in.unknown();
         }
     }
@@ -84,15 +89,27 @@ public final class CommonOptions {
         }
     }
 
-    private static void requireOneOf(String option, String value, String... supported) {
-        if (!List.of(supported).contains(value.toUpperCase(Locale.ROOT))) {
-            throw SearchErrors.unsupported(option + " " + value);
+    private static void parseFormat(String format) {
+        if (!format.equalsIgnoreCase("STRING")) {
+            throw SearchErrors.unsupported("FORMAT " + format);
         }
     }
 
-    /** Parses the query of the command, once all options are known. */
-    public Query query(String text) {
-        return QueryParser.parse(schema, text, new QueryOptions(dialect, parameters, analyzer, isVerbatim, textFields));
+    /**
+     * Parses the query of the command, once all options are known.
+     *
+     * @param usesScores whether scores can change the reply. Otherwise any scorer is accepted.
+     */
+    public Query query(String text, boolean usesScores) {
+        Scoring scoring = usesScores ? SCORERS.get(scorer) : Scoring.DOCSCORE;
+        if (scoring == null) {
+            throw SearchErrors.unsupported("SCORER " + scorer);
+        }
+        Closeness closeness = new Closeness(slop, isOrdered);
+        return QueryParser.parse(
+                schema,
+                text,
+                new QueryOptions(dialect, parameters, analyzer, isVerbatim, textFields, closeness, scoring));
     }
 
     /** Returns the values of PARAMS by their names. */

@@ -7,6 +7,7 @@ import io.cairn.server.search.schema.Field;
 import io.cairn.server.search.schema.Place;
 import io.cairn.server.search.schema.Words;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -59,6 +60,14 @@ public sealed interface Condition {
         }
     }
 
+    /** All of the parts, with their words close to each other. */
+    record Close(And all, Closeness closeness) implements Composite {
+        @Override
+        public boolean matches(Document document, Runnable check) {
+            return all.matches(document, check) && Positions.of(document, check).satisfy(this);
+        }
+    }
+
     /** Any of the parts. */
     record Or(List<Condition> parts) implements Composite {
         @Override
@@ -95,6 +104,23 @@ public sealed interface Condition {
 
         /** Returns whether a term of a field is one of those that are wanted. */
         boolean accepts(Field field, Words words, int index);
+
+        /** Returns whether the terms are words rather than tags. */
+        default boolean isText() {
+            return !fields().isEmpty() && fields().get(0).kind() == IndexSchema.Kind.TEXT;
+        }
+
+        /** Returns the distinct terms of a field that are accepted. */
+        default Set<String> found(Document document, Field field) {
+            Words words = document.words(field);
+            Set<String> found = new LinkedHashSet<>();
+            for (int i = 0; i < words.size(); i++) {
+                if (accepts(field, words, i)) {
+                    found.add(words.term(i));
+                }
+            }
+            return found;
+        }
 
         /** Returns how many terms of a field are accepted. */
         default int frequency(Document document, Field field) {
@@ -167,6 +193,13 @@ public sealed interface Condition {
                 }
             }
             return false;
+        }
+
+        /** Returns a condition for each word. */
+        List<Condition> parts() {
+            return words.stream()
+                    .<Condition>map(word -> new Terms(fields, List.of(word)))
+                    .toList();
         }
 
         private boolean continues(Words text, int first) {

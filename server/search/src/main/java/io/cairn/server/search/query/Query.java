@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
 public record Query(
         Condition condition,
         @Nullable Distance distance,
-        @Nullable Knn knn) {
+        @Nullable Knn knn,
+        Scoring scoring) {
     /** The query that matches every document. */
-    public static final Query ALL = new Query(Condition.ALL, null, null);
+    public static final Query ALL = new Query(Condition.ALL, null, null, Scoring.DOCSCORE);
 
     /** The distance to a target, and its name as a property of a result. */
     public record Distance(Target target, String name) {}
@@ -33,7 +34,16 @@ public record Query(
                         new Condition.And(Stream.concat(Stream.of(condition), more.stream())
                                 .toList()),
                         distance,
-                        knn);
+                        knn,
+                        scoring);
+    }
+
+    /** Returns whether two matches can have different scores. */
+    public boolean isRanked() {
+        return scoring != Scoring.DOCSCORE
+                && Keyword.of(condition).stream()
+                        .anyMatch(keyword ->
+                                scoring == Scoring.TFIDF || keyword.terms().isText() || !keyword.isRequired());
     }
 
     /** Returns whether a property is the distance. */

@@ -12,6 +12,13 @@ import java.util.Map;
  *
  * @param isVerbatim whether words are not stemmed
  * @param textFields the fields in which a word without a field is looked up
+ * @param closeness applies to each intersection that has no such attributes
  */
 public record QueryOptions(
-        int dialect, Map<String, String> parameters, Analyzer analyzer, boolean isVerbatim, List<Field> textFields) {}
+        int dialect,
+        Map<String, String> parameters,
+        Analyzer analyzer,
+        boolean isVerbatim,
+        List<Field> textFields,
+        Closeness closeness,
+        Scoring scoring) {}

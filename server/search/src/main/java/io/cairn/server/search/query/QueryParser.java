@@ -80,7 +80,7 @@ public final class QueryParser {
         if (in.peek() != QueryScanner.END) {
             throw in.syntaxError();
         }
-        return new Query(Objects.requireNonNullElse(condition, Condition.NONE), distance, knn);
+        return new Query(Objects.requireNonNullElse(condition, Condition.NONE), distance, knn, options.scoring());
     }
 
     // ---- operators
@@ -99,7 +99,7 @@ public final class QueryParser {
         return combine(
                 part,
                 () -> in.peek() != QueryScanner.END && (")|=" + endsAt).indexOf(in.peek()) < 0,
-                Condition.And::new);
+                options.closeness()::of);
     }
 
     private static @Nullable Condition combine(
@@ -159,7 +159,7 @@ public final class QueryParser {
         if (in.isModern() || !terms.hasPlainWord()) {
             return terms.text(scope);
         }
-        return combine(() -> terms.text(scope), () -> terms.hasPlainWord() && count(), Condition.And::new);
+        return combine(() -> terms.text(scope), () -> terms.hasPlainWord() && count(), options.closeness()::of);
     }
 
     private boolean count() {
@@ -316,8 +316,11 @@ public final class QueryParser {
         distance = new Query.Distance(target, name);
     }
 
-    private @Nullable Condition withAttributes(@Nullable Condition element) {
+    private @Nullable Condition withAttributes(@Nullable Condition plain) {
         Map<String, String> given = attributes();
+        Condition element = given.containsKey("SLOP") || given.containsKey("INORDER")
+                ? withCloseness(plain, closeness(given))
+                : plain;
         if (element instanceof Condition.Near near && given.containsKey("YIELD_DISTANCE_AS")) {
             yieldDistance(near.target(), Objects.requireNonNull(given.remove("YIELD_DISTANCE_AS")));
         }
@@ -331,6 +334,31 @@ public final class QueryParser {
             throw SearchErrors.of("Invalid value (" + factor + ") for `weight`");
         }
         return new Condition.Weighted(element, weight, false);
+    }
+
+    private Closeness closeness(Map<String, String> attributes) {
+        String slop = attributes.remove("SLOP");
+        long words =
+                slop == null ? options.closeness().slop() : Numbers.parseLongOr(ByteText.bytes(slop), Long.MIN_VALUE);
+        if (words < -1 || words > Integer.MAX_VALUE) {
+            throw SearchErrors.of("Invalid value (" + slop + ") for `slop`");
+        }
+        String order = attributes.remove("INORDER");
+        if (order != null && !order.matches("(?i)true|false|1|0")) {
+            throw SearchErrors.of("Invalid value (" + order + ") for `inorder`");
+        }
+        return new Closeness(
+                (int) words, order == null ? options.closeness().isOrdered() : order.matches("(?i)true|1"));
+    }
+
+    /** As in Redis, the attributes have no effect on an element that is not an intersection. */
+    private static @Nullable Condition withCloseness(@Nullable Condition element, Closeness closeness) {
+        if (element instanceof Condition.Weighted weighted && !weighted.isOptional()) {
+            return new Condition.Weighted(
+                    Objects.requireNonNull(withCloseness(weighted.part(), closeness)), weighted.weight(), false);
+        }
+        Condition plain = element instanceof Condition.Close close ? close.all() : element;
+        return plain instanceof Condition.And and ? closeness.of(and.parts()) : element;
     }
 
     /** Parses {@code =>{$name: value; ...}}, if it follows. */

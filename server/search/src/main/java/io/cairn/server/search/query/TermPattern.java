@@ -67,6 +67,9 @@ public sealed interface TermPattern {
 
     /** The terms within a Levenshtein distance of a word, which is ordinary text rather than a byte string. */
     record Fuzzy(String word, int maxEdits) implements TermPattern {
+        /** Replaces the bytes that are not valid UTF-8. A term that has any is similar to no word. */
+        private static final char INVALID = 0xFFFD;
+
         @Override
         public String prefix() {
             return "";
@@ -74,17 +77,19 @@ public sealed interface TermPattern {
 
         @Override
         public boolean matches(byte[] term, int from, int to) {
-            String other = new String(term, from, to - from, StandardCharsets.UTF_8);
-            if (Math.abs(other.length() - word.length()) > maxEdits) {
+            String text = new String(term, from, to - from, StandardCharsets.UTF_8);
+            int[] other = codePoints(text);
+            int[] wanted = codePoints(word);
+            if (Math.abs(other.length - wanted.length) > maxEdits || text.indexOf(INVALID) >= 0) {
                 return false;
             }
-            int[] edits = new int[word.length() + 1];
+            int[] edits = new int[wanted.length + 1];
             Arrays.setAll(edits, i -> i);
-            for (int row = 0; row < other.length(); row++) {
+            for (int row = 0; row < other.length; row++) {
                 int diagonal = edits[0]++;
                 int fewest = edits[0];
                 for (int i = 1; i < edits.length; i++) {
-                    int replaced = diagonal + (word.charAt(i - 1) == other.charAt(row) ? 0 : 1);
+                    int replaced = diagonal + (wanted[i - 1] == other[row] ? 0 : 1);
                     diagonal = edits[i];
                     edits[i] = Math.min(replaced, Math.min(diagonal, edits[i - 1]) + 1);
                     fewest = Math.min(fewest, edits[i]);
@@ -93,7 +98,17 @@ public sealed interface TermPattern {
                     return false;
                 }
             }
-            return edits[word.length()] <= maxEdits;
+            return edits[wanted.length] <= maxEdits;
+        }
+
+        private static int[] codePoints(String text) {
+            int[] points = new int[text.codePointCount(0, text.length())];
+            int at = 0;
+            for (int i = 0; i < points.length; i++) {
+                points[i] = text.codePointAt(at);
+                at += Character.charCount(points[i]);
+            }
+            return points;
         }
     }
 }

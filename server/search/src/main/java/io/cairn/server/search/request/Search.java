@@ -46,18 +46,19 @@ final class Search {
     private final View view;
     private final KeyReader keys;
     private final Heap heap;
+    private final Highlighter highlighter;
     private long total;
 
     Search(SearchRequest request, View view, KeyReader keys) {
         this.request = request;
         this.view = view;
         this.keys = keys;
+        this.highlighter = new Highlighter(view.schema().analyzer(), request.query.condition(), view.deadline());
         this.heap = new Heap(keys.call().batch().needs());
     }
 
     Reply run() throws IOException {
-        Hits hits = new Hits(
-                view, request.query, request.count > 0 && (request.hasScores || request.sortBy == null), heap::add);
+        Hits hits = new Hits(view, request.query, request.hasScores || request.query.isRanked(), heap::add);
         List<Ranked> page =
                 request.count == 0 ? List.of() : request.sortBy == null && hits.areOrdered() ? first(hits) : best(hits);
         total += hits.countRest();
@@ -180,6 +181,8 @@ final class Search {
             if (request.returned == null) {
                 stored.eachProperty(request.options.isMultiValue(), content::putIfAbsent);
             }
+            request.excerpts.apply(
+                    content, request.returned == null ? implied() : request.returned, highlighter, whileReading::add);
             return content;
         });
     }

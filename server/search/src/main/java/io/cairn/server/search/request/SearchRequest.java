@@ -25,6 +25,7 @@ final class SearchRequest {
 
     final Query query;
     final CommonOptions options;
+    final Excerpts excerpts;
     int offset;
     int count = DEFAULT_COUNT;
     boolean hasContent = true;
@@ -48,10 +49,15 @@ final class SearchRequest {
     SearchRequest(Schema schema, byte[][] args, CommonOptions options) {
         this.schema = schema;
         this.options = options;
+        this.excerpts = new Excerpts(schema);
         for (Arguments in = new Arguments(args, 3); in.hasNext(); ) {
             parse(in.option(), in);
         }
-        query = options.query(ByteText.of(args[2])).and(filters);
+        query = options.query(ByteText.of(args[2]), count > 0 && (hasScores || sortBy == null))
+                .and(filters);
+        if (excerpts.areRequested() && options.isMultiValue()) {
+            throw SearchErrors.unsupported("HIGHLIGHT or SUMMARIZE on JSON from dialect 3 on");
+        }
         if (sortBy != null && sortBy.field() == null && !query.isDistance(sortBy.name())) {
             throw SearchErrors.unknownProperty(sortBy.name());
         }
@@ -68,6 +74,8 @@ final class SearchRequest {
             case "WITHPAYLOADS" -> hasPayloads = true;
             case "WITHSORTKEYS" -> hasSortKeys = true;
             case "RETURN" -> returned = Property.list(schema, in.counted());
+            case "HIGHLIGHT" -> excerpts.parseHighlight(in);
+            case "SUMMARIZE" -> excerpts.parseSummarize(in);
             case "LIMIT" -> parseLimit(in);
             case "SORTBY" -> parseOrder(in);
             case "INKEYS" -> parseKeys(in.counted());

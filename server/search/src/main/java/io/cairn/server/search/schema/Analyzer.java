@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * Splits values into terms by the rules of Redis, which queries share.
@@ -101,6 +102,21 @@ public record Analyzer(String language, Set<String> stopWords) {
             position += POSITION_GAP;
         }
         return words.build();
+    }
+
+    /** Returns where the words of a text are. The word at position p extends from element 2p to before element 2p + 1. */
+    public int[] offsets(String text) {
+        IntStream.Builder offsets = IntStream.builder();
+        StringBuilder word = new StringBuilder();
+        for (int at = 0; at < text.length(); ) {
+            int from = at;
+            at = readWord(text, at, word);
+            if (word.length() > 0 && !stopWords.contains(cut(lower(word.toString())))) {
+                int start = text.indexOf(word.charAt(0), from);
+                offsets.add(start).add(text.lastIndexOf(word.charAt(word.length() - 1), at - 1) + 1);
+            }
+        }
+        return offsets.build().toArray();
     }
 
     /** Returns the index after the separator that ends the word. */

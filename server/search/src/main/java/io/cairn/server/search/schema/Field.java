@@ -96,9 +96,9 @@ public final class Field {
         return kind() == Kind.NUMERIC || kind() == Kind.TAG || (kind() == Kind.TEXT && has("SORTABLE"));
     }
 
-    /** Returns a value in the form in which it is sorted: lowered if the field is SORTABLE without UNF. */
+    /** Returns a value in the form in which it is sorted: lowered if the field of a hash is SORTABLE without UNF. */
     public @Nullable Object normalized(@Nullable Object value) {
-        boolean lowers = has("SORTABLE") && !has("UNF") && !has("CASESENSITIVE");
+        boolean lowers = path == null && has("SORTABLE") && !has("UNF") && !has("CASESENSITIVE");
         return lowers && value instanceof String text ? Analyzer.lower(text) : value;
     }
 

@@ -44,7 +44,7 @@ public final class Hits {
             throw new CommandException(
                     "A query is limited to " + e.getMaxClauseCount() + " terms and ranges over all its fields");
         }
-        scores = new Scores(view, translation, isScored ? query.condition() : Condition.ALL, reserve);
+        scores = new Scores(view, translation, isScored ? query : Query.ALL, reserve);
         Query.Knn knn = query.knn();
         neighbours = knn == null ? null : nearest(knn, reserve);
     }
@@ -68,7 +68,7 @@ public final class Hits {
 
     /** Returns whether the hits arrive in the default order of FT.SEARCH: by score, distance and age. */
     public boolean areOrdered() {
-        return scores.isConstant() && (query.distance() == null || neighbours != null);
+        return !query.isRanked() && (query.distance() == null || neighbours != null);
     }
 
     /** Returns the next hit, or null. */

@@ -73,9 +73,13 @@ final class Postings {
     /** Returns the documents of a segment that are neither deleted nor hidden, or null if all are. */
     @Nullable
     Bits visible(LeafReaderContext segment) {
+        return visible(segment, hidden);
+    }
+
+    static @Nullable Bits visible(LeafReaderContext segment, int[] hidden) {
         Bits live = segment.reader().getLiveDocs();
-        int from = firstHidden(segment.docBase);
-        int to = firstHidden(segment.docBase + segment.reader().maxDoc());
+        int from = firstHidden(hidden, segment.docBase);
+        int to = from + countHidden(segment, hidden);
         return from == to
                 ? live
                 : new Bits() {
@@ -92,7 +96,11 @@ final class Postings {
                 };
     }
 
-    private int firstHidden(int doc) {
+    static int countHidden(LeafReaderContext segment, int[] hidden) {
+        return firstHidden(hidden, segment.docBase + segment.reader().maxDoc()) - firstHidden(hidden, segment.docBase);
+    }
+
+    private static int firstHidden(int[] hidden, int doc) {
         int found = Arrays.binarySearch(hidden, doc);
         return found < 0 ? -found - 1 : found;
     }
@@ -153,7 +161,7 @@ final class Postings {
 
     /** Returns the number of visible matches in a segment, or -1 if they must be visited. */
     private int quickCount(LeafReaderContext segment) throws IOException {
-        int hiddenHere = firstHidden(segment.docBase + segment.reader().maxDoc()) - firstHidden(segment.docBase);
+        int hiddenHere = countHidden(segment, hidden);
         // A boolean query that cannot be counted would look up its terms twice.
         boolean isSimple = matchesAll() || (hiddenHere == 0 && !(weight.getQuery() instanceof BooleanQuery));
         int known = isSimple ? weight.count(segment) : -1;

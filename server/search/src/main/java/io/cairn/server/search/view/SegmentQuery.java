@@ -2,6 +2,7 @@ package io.cairn.server.search.view;
 
 import io.cairn.server.search.lucene.Layout;
 import io.cairn.server.search.query.Condition;
+import io.cairn.server.search.schema.Field;
 import io.cairn.server.search.schema.Place;
 import java.io.IOException;
 import org.apache.lucene.document.DoublePoint;
@@ -9,6 +10,8 @@ import org.apache.lucene.index.FloatVectorValues;
 import org.apache.lucene.index.LeafReader;
 import org.apache.lucene.index.LeafReaderContext;
 import org.apache.lucene.index.PointValues;
+import org.apache.lucene.index.PostingsEnum;
+import org.apache.lucene.index.TermsEnum;
 import org.apache.lucene.search.ConstantScoreScorer;
 import org.apache.lucene.search.ConstantScoreWeight;
 import org.apache.lucene.search.DocIdSetIterator;
@@ -37,6 +40,26 @@ abstract class SegmentQuery extends Query {
                 }
                 FixedBitSet found = new FixedBitSet(segment.maxDoc());
                 points.intersect(new CircleVisitor(circle, found));
+                return new ConstantScoreScorer(
+                        weight, 0, ScoreMode.COMPLETE_NO_SCORES, new BitSetIterator(found, found.cardinality()));
+            }
+        };
+    }
+
+    /** Returns the query for a pattern, whose heap does not depend on the number of its terms. */
+    static Query of(Condition.Similar similar, Deadline deadline) {
+        return new SegmentQuery() {
+            @Override
+            Scorer scorer(Weight weight, LeafReader segment) throws IOException {
+                MatchingTerms matching = new MatchingTerms(similar, deadline);
+                FixedBitSet found = new FixedBitSet(segment.maxDoc());
+                for (Field field : similar.fields()) {
+                    PostingsEnum docs = null;
+                    for (TermsEnum terms = matching.in(segment, field); terms.next() != null; ) {
+                        docs = terms.postings(docs, PostingsEnum.NONE);
+                        found.or(docs);
+                    }
+                }
                 return new ConstantScoreScorer(
                         weight, 0, ScoreMode.COMPLETE_NO_SCORES, new BitSetIterator(found, found.cardinality()));
             }

@@ -100,8 +100,9 @@ final class Segments {
                 : null;
     }
 
-    float length(int doc) throws IOException {
-        Column column = column(Layout.LENGTH, doc, segment -> segment.getNumericDocValues(Layout.LENGTH));
+    /** Returns a number that is stored as the bits of a float, or 0. */
+    float real(String name, int doc) throws IOException {
+        Column column = column(name, doc, segment -> segment.getNumericDocValues(name));
         return column.values() instanceof NumericDocValues values && values.advanceExact(doc - column.leaf().docBase)
                 ? Float.intBitsToFloat((int) values.longValue())
                 : 0;

@@ -1,26 +1,19 @@
 package io.cairn.server.search.view;
 
-import io.cairn.server.command.CommandException;
 import io.cairn.server.search.lucene.Layout;
 import io.cairn.server.search.query.Condition;
 import io.cairn.server.search.schema.Field;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.LongConsumer;
 import org.apache.lucene.document.DoublePoint;
 import org.apache.lucene.document.SortedNumericDocValuesField;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.ExitableDirectoryReader;
 import org.apache.lucene.index.IndexReader;
-import org.apache.lucene.index.LeafReaderContext;
 import org.apache.lucene.index.Term;
-import org.apache.lucene.index.Terms;
-import org.apache.lucene.index.TermsEnum;
 import org.apache.lucene.search.BooleanClause.Occur;
 import org.apache.lucene.search.BooleanQuery;
 import org.apache.lucene.search.IndexOrDocValuesQuery;
@@ -32,13 +25,10 @@ import org.apache.lucene.search.TermInSetQuery;
 import org.apache.lucene.search.TermQuery;
 import org.apache.lucene.util.BytesRef;
 import org.apache.lucene.util.NumericUtils;
-import org.apache.lucene.util.StringHelper;
 import org.jspecify.annotations.Nullable;
 
-/** Translates conditions into Lucene queries, which only filter. It expands patterns into the terms of the reader. */
+/** Translates conditions into Lucene queries, which only filter. */
 final class Translation {
-    /** Redis silently uses the first 200 terms of a pattern. Cairn uses all, and refuses more than these in a query. */
-    private static final int MAX_EXPANSIONS = 10_000;
 
     /** Estimates the heap of Lucene's iterator over the documents of a term. Positions double it. */
     static final int ITERATOR_BYTES = 2560;
@@ -56,8 +46,7 @@ final class Translation {
 
     private final View view;
     private final LongConsumer reserve;
-    private final Map<Condition.Similar, Map<Field, List<BytesRef>>> expansions = new HashMap<>();
-    private int expanded;
+    private final Expansions expansions;
     private int clauses;
     private int bitSets;
 
@@ -65,6 +54,11 @@ final class Translation {
     Translation(View view, LongConsumer reserve) {
         this.view = view;
         this.reserve = reserve;
+        this.expansions = new Expansions(view, reserve);
+    }
+
+    Expansions expansions() {
+        return expansions;
     }
 
     /** Returns the matches in the reader that have not expired. */
@@ -73,6 +67,14 @@ final class Translation {
         IndexReader reader = view.reader();
         query = without(query, reader.getDocCount(Layout.FAILED) > 0 ? failed() : null);
         return postings(query);
+    }
+
+    /** Returns the documents of the reader that have any of some terms, even if they have expired. */
+    Postings containing(Condition.OnTerms terms) throws IOException {
+        int before = bitSets;
+        Query query = translate(terms);
+        reserve.accept((long) (bitSets - before) * view.reader().maxDoc() / Byte.SIZE);
+        return new Postings(view.reader(), query, view.hidden(), view.deadline());
     }
 
     /** Returns the keys in the reader that could not be indexed. */
@@ -125,11 +127,19 @@ final class Translation {
         } else if (condition instanceof Condition.Weighted weighted) {
             return weighted.isOptional() ? new MatchAllDocsQuery() : translate(weighted.part());
         } else if (condition instanceof Condition.OnTerms terms) {
-            List<Query> parts = new ArrayList<>();
-            for (Field field : terms.fields()) {
-                parts.add(anyOf(Layout.indexed(field), terms(terms, field)));
+            Map<Field, List<BytesRef>> byField = expansions.of(terms);
+            if (byField.isEmpty() && terms instanceof Condition.Similar similar) {
+                bitSets++;
+                return SegmentQuery.of(similar, view.deadline());
             }
+            List<Query> parts = new ArrayList<>();
+            byField.forEach((field, some) -> parts.add(anyOf(Layout.indexed(field), some)));
             return or(parts);
+        } else if (condition instanceof Condition.Close close) {
+            return new BooleanQuery.Builder()
+                    .add(translate(close.all()), Occur.FILTER)
+                    .add(new CloseQuery(close, expansions, view.deadline(), reserve), Occur.FILTER)
+                    .build();
         } else if (condition instanceof Condition.Phrase phrase) {
             reserve.accept(2L
                     * ITERATOR_BYTES
@@ -191,42 +201,5 @@ final class Translation {
         return or(terms.stream()
                 .<Query>map(term -> new TermQuery(new Term(field, term)))
                 .toList());
-    }
-
-    /** Returns the terms of a field that a condition accepts. */
-    List<BytesRef> terms(Condition.OnTerms condition, Field field) throws IOException {
-        if (condition instanceof Condition.Terms exact) {
-            return exact.terms().stream().map(Layout::term).toList();
-        }
-        Condition.Similar similar = (Condition.Similar) condition;
-        Map<Field, List<BytesRef>> byField = expansions.computeIfAbsent(similar, unused -> new HashMap<>());
-        List<BytesRef> terms = byField.get(field);
-        if (terms == null) {
-            terms = expand(similar, field);
-            byField.put(field, terms);
-        }
-        return terms;
-    }
-
-    private List<BytesRef> expand(Condition.Similar similar, Field field) throws IOException {
-        BytesRef prefix = Layout.term(similar.pattern().prefix());
-        Set<BytesRef> found = new HashSet<>();
-        for (LeafReaderContext leaf : view.reader().leaves()) {
-            TermsEnum terms =
-                    Terms.getTerms(leaf.reader(), Layout.indexed(field)).iterator();
-            BytesRef term = terms.seekCeil(prefix) == TermsEnum.SeekStatus.END ? null : terms.term();
-            for (; term != null && StringHelper.startsWith(term, prefix); term = terms.next()) {
-                view.deadline().step();
-                boolean isNew = similar.accepts(field, term.bytes, term.offset, term.offset + term.length)
-                        && found.add(BytesRef.deepCopyOf(term));
-                if (isNew && ++expanded > MAX_EXPANSIONS) {
-                    throw new CommandException(
-                            "Max prefix expansions limit was reached: the patterns of a query may match "
-                                    + MAX_EXPANSIONS + " terms");
-                }
-                reserve.accept(isNew ? 2L * term.length : 0);
-            }
-        }
-        return List.copyOf(found);
     }
 }

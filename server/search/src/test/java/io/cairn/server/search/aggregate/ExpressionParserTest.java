@@ -30,6 +30,26 @@ final class ExpressionParserTest {
             lower('A\\'B') == @s # 1
             strlen(@s) + floor(sqrt(@n)) + ceil(log2(7)) + abs(log(exp(-1))) # 8
             startswith(@s, "a") # 1
+            "" + abs("") + ("" == 0) # 1
+            lower(@n) # null
+            substr("stone", 1, 3) # ton
+            substr("stone", -3, -1) # on
+            substr("stone", 2, 1e99) # one
+            contains("aabaabaa", "aabaa") + 10 * contains("ab", "") # 32
+            format("%s%% of %s%s", @n, @s, @null) # 3% of a'b(null)
+            to_number("1.5") + strlen(to_str(100)) # 4.5
+            split(" a b,, c ,") # [a b, c]
+            split("a-;-b/c", ";/", "-") # [a, b, c]
+            timefmt(1709647629) # 2024-03-05T14:07:09Z
+            timefmt(1709647629, "%c|%A %B %j|%r|%D|%u%w %U %V %W|%s %z %Z") # Tue Mar  5 14:07:09 2024|Tuesday March 065|02:07:09 PM|03/05/24|22 09 10 10|1709647629 +0000 GMT
+            timefmt(1e99) # null
+            parsetime("2024-03-05T14:07:09+00:00", "%FT%T%z") # 1709647629
+            parsetime("20240305140709", "%Y%m%d%H%M%S") # 1709647629
+            parsetime("5 march 24 2:07 pm", "%d %b %y %I:%M %p") # 1709647620
+            parsetime("2024-13-05", "%F") # null
+            format("%s %s %s %s", minute(1709647629), hour(1709647629), day(1709647629), month(1709647629)) # 1709647620 1709647200 1709596800 1709251200
+            format("%s %s %s %s %s", dayofweek(259200), dayofmonth(259200), dayofyear(259200), monthofyear(0), year(0)) # 0 4 3 0 1970
+            day(-1) # null
             """.lines().toList();
     private static final String ALPHABET = "()|&!-+*/%^\"'@$=><\\,. \0\u00ffens019";
 
@@ -40,7 +60,7 @@ final class ExpressionParserTest {
         row.put("null", null);
         Object value =
                 ExpressionParser.parse(text, Map.of("p", "4"), name -> {}).of(row);
-        return value == null ? "null" : Values.text(value);
+        return value == null || value instanceof List ? String.valueOf(value) : Values.text(value);
     }
 
     @Test

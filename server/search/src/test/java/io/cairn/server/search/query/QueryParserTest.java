@@ -29,12 +29,22 @@ final class QueryParserTest {
             ( (@g:{x\\ y}) | (-@n:[1 +inf]) ) (@t:'word') %word% @p:[2 48 5 km]
             @t:users\\.ann* @t|u:*ann @g:{*x | x* | ""} @t:%%%x%%% w'a?c*' w'$w'
             ismissing(@n) ~@t:(x y)=>{$weight:2} @n>=5 @n!=-$k @n:[5] @g:{$w} $w
+            @t:(x y* ~z)=>{$slop: 2; $inorder: true} ((x (y|"z w"))=>{$weight: 2})=>{$slop: $k}
             """.lines().toList();
     private static final String ALPHABET = "()|-~*%\"'{}[]:;@$=><!\\,. \n\0\u00ffwabetn019";
 
     private static Query parse(String text, int dialect) {
         return QueryParser.parse(
-                SCHEMA, text, new QueryOptions(dialect, PARAMETERS, SCHEMA.analyzer(), false, SCHEMA.textFields()));
+                SCHEMA,
+                text,
+                new QueryOptions(
+                        dialect,
+                        PARAMETERS,
+                        SCHEMA.analyzer(),
+                        false,
+                        SCHEMA.textFields(),
+                        Closeness.ANY,
+                        Scoring.BM25STD));
     }
 
     @Test
