@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.testing.InstalledProgram;
+import io.cairn.testing.peer.PeerProgram;
 import io.cairn.testing.server.RunningServer;
 import java.io.File;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -51,6 +53,14 @@ class FrameworksIT {
         run(
                 InstalledProgram.require("node"),
                 PROGRAMS.resolve("node/" + framework + ".js").toString());
+    }
+
+    @Test
+    void python() throws Exception {
+        run(
+                new PeerProgram("redis-py").path(),
+                "-I",
+                PROGRAMS.resolve("python/redis-py.py").toString());
     }
 
     private void run(String... command) throws IOException, InterruptedException {

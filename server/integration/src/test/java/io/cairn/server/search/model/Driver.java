@@ -98,7 +98,19 @@ record Driver(Values values, Model model, int keysPerPrefix) {
         return searches(values.any(List.of(ModelIndex.values()))).next();
     }
 
-    /** Compares both indexes of each node with the model. */
+    /** Compares each index with a new one of the same keys, which has no deleted documents and no pending keys. */
+    void compareWithNew(Node node) throws IOException {
+        for (ModelIndex index : ModelIndex.values()) {
+            List<Step> steps = new ArrayList<>(index.definition("new", false));
+            for (int i = 0; i < Tier.choose(15, 60); i++) {
+                steps.addAll(searches(index).sameScoresIn("new"));
+            }
+            steps.add(Step.of("FT.DROPINDEX", "new"));
+            run(node, steps);
+        }
+    }
+
+    /** Compares all indexes of each node with the model. */
     void verify(Node... nodes) throws IOException {
         for (ModelIndex index : ModelIndex.values()) {
             List<Step> steps = searches(index).thorough(Tier.choose(5, 15));

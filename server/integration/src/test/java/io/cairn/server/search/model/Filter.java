@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The text of a query, and a predicate with the same meaning. Both are generated together, so the model has no parser.
@@ -34,7 +35,7 @@ record Filter(String text, Predicate<Entity> matches) {
         }
         Filter leaf = switch (choice) {
             case 0 -> word(values);
-            case 1 -> phrase(values);
+            case 1 -> values.random().nextBoolean() ? phrase(values) : close(values);
             case 2 -> pattern(values);
             case 3, 4 -> tags(values);
             case 5 -> code(values, dialect);
@@ -82,6 +83,27 @@ record Filter(String text, Predicate<Entity> matches) {
         return new Filter(
                 "@" + field + ":\"" + String.join(" ", phrase) + "\"",
                 entity -> Collections.indexOfSubList(words(entity, field), phrase) >= 0);
+    }
+
+    private static Filter close(Values values) {
+        List<String> wanted = Stream.generate(() -> values.any(Values.BODY_WORDS))
+                .distinct()
+                .limit(2 + values.random().nextInt(2))
+                .toList();
+        int slop = values.random().nextInt(4);
+        boolean isOrdered = values.random().nextBoolean();
+        Pattern inOrder = Pattern.compile(" " + String.join(" (.* )?", wanted) + " ");
+        return new Filter(
+                "@body:(" + String.join(" ", wanted) + ")=>{$slop: " + slop + "; $inorder: " + isOrdered + "}",
+                entity -> {
+                    List<String> words = words(entity, "body");
+                    return IntStream.range(0, words.size())
+                            .mapToObj(from -> words.subList(from, Math.min(words.size(), from + wanted.size() + slop)))
+                            .anyMatch(window -> window.containsAll(wanted)
+                                    && (!isOrdered
+                                            || inOrder.matcher(" " + String.join(" ", window) + " ")
+                                                    .find()));
+                });
     }
 
     private static Filter pattern(Values values) {

@@ -19,7 +19,14 @@ enum ModelIndex {
             "$.title AS title TEXT $.body AS body TEXT NOSTEM $.tags[*] AS tags TAG"
                     + " $.code AS code TAG CASESENSITIVE INDEXMISSING $.price AS price NUMERIC"
                     + " $.sizes AS sizes NUMERIC $.place AS place GEO",
-            "$.vector AS vector VECTOR FLAT 6 TYPE FLOAT32 DIM 4 DISTANCE_METRIC COSINE");
+            "$.vector AS vector VECTOR FLAT 6 TYPE FLOAT32 DIM 4 DISTANCE_METRIC COSINE"),
+    /** Shares half of its keys with the first. */
+    OVERLAPPING(
+            Entity.Type.HASH,
+            List.of("b:", "x:"),
+            "title TEXT SORTABLE body TEXT NOSTEM WEIGHT 0.5 tags TAG code TAG CASESENSITIVE INDEXMISSING SORTABLE"
+                    + " price NUMERIC sizes NUMERIC place GEO",
+            "vector VECTOR FLAT 6 TYPE FLOAT32 DIM 4 DISTANCE_METRIC COSINE");
 
     final Entity.Type type;
     private final List<String> prefixes;
@@ -35,10 +42,14 @@ enum ModelIndex {
 
     /** Returns the commands that define the index, at once or with FT.ALTER. */
     List<Step> definition(boolean alters) {
+        return definition(name(), alters);
+    }
+
+    List<Step> definition(String name, boolean alters) {
         String create =
-                "FT.CREATE " + this + " ON " + type + " PREFIX 2 " + String.join(" ", prefixes) + " SCHEMA " + fields;
+                "FT.CREATE " + name + " ON " + type + " PREFIX 2 " + String.join(" ", prefixes) + " SCHEMA " + fields;
         return (alters
-                        ? Stream.of(create, "FT.ALTER " + this + " SCHEMA ADD " + vectorField)
+                        ? Stream.of(create, "FT.ALTER " + name + " SCHEMA ADD " + vectorField)
                         : Stream.of(create + " " + vectorField))
                 .map(command -> Step.of((Object[]) command.split(" ")))
                 .toList();

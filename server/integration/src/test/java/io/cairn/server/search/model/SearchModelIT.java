@@ -54,6 +54,7 @@ class SearchModelIT {
         FLUSH,
         SWAP,
         REDEFINITION,
+        ALTERATION,
         KILL,
         PARTIAL_RESYNC,
         FULL_RESYNC_IN_CHUNKS,
@@ -91,6 +92,23 @@ class SearchModelIT {
         restore();
     }
 
+    @Seeded(runs = 2, longRuns = 40)
+    void anAgedIndexAnswersLikeANewOne(long seed) throws IOException {
+        random = new Random(seed);
+        driver = new Driver(new Values(random), new Model(), KEYS_PER_PREFIX);
+        primary = testbed.add(Program.IN_PROCESS, PATIENT).start();
+        driver.define(primary);
+        for (int round = 0; round < Tier.choose(1, 3); round++) {
+            alter();
+            for (int i = 0; i < 3; i++) {
+                driver.write(primary, 800);
+                driver.verify(primary);
+            }
+            driver.work(primary, UNITS);
+            driver.compareWithNew(primary);
+        }
+    }
+
     /** A graph is approximate, but it must return only current matches, as many as requested, and most of the nearest. */
     @Seeded(runs = 2, longRuns = 40)
     void graphsReturnCurrentMatches(long seed) throws IOException {
@@ -123,6 +141,7 @@ class SearchModelIT {
             case FLUSH -> flush();
             case SWAP -> swap();
             case REDEFINITION -> redefine();
+            case ALTERATION -> alter();
             case KILL -> kill();
             case PARTIAL_RESYNC -> resyncPartially();
             case FULL_RESYNC_IN_CHUNKS -> resyncFully("yes");
@@ -244,6 +263,17 @@ class SearchModelIT {
             steps.addAll(index.definition(random.nextBoolean()));
             steps.addAll(driver.searches(index).thorough(2));
             run(primary, random.nextBoolean() ? Step.transaction(steps) : steps);
+        }
+    }
+
+    /** Writes and searches continue while the successors of the indexes are built. */
+    private void alter() throws IOException {
+        String field = "added" + random.nextInt(Integer.MAX_VALUE);
+        for (ModelIndex index : ModelIndex.values()) {
+            String source = index.type == Entity.Type.JSON ? "$.code" : "code";
+            run(primary, Step.of("FT.ALTER", index, "SCHEMA", "ADD", source, "AS", field, "TAG"));
+            driver.work(primary, UNITS / 2);
+            run(primary, driver.searches(index).byAddedField(field));
         }
     }
 

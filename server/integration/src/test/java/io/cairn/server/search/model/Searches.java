@@ -10,11 +10,13 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Draws queries of one index, and takes their expected results from a scan of the model as it was at construction.
@@ -39,7 +41,7 @@ final class Searches {
 
     Step next() {
         int dialect = 1 + values.random().nextInt(2);
-        return switch (values.random().nextInt(12)) {
+        return switch (values.random().nextInt(14)) {
             case 0, 1, 2 -> keys(filter(dialect), dialect);
             case 3, 4 -> page(filter(dialect), dialect);
             case 5, 6 -> sorted(filter(dialect), dialect);
@@ -51,6 +53,8 @@ final class Searches {
                         recall -> assertEquals(1, recall, "the recall"));
             case 9 -> within();
             case 10 -> groups(filter(dialect), dialect);
+            case 11 -> wordCounts(filter(2));
+            case 12 -> highestPrices(filter(2));
             default -> values.random().nextBoolean() ? counts() : tagValues();
         };
     }
@@ -252,6 +256,76 @@ final class Searches {
                                             row.get("sum").equals("nan") ? 0 : Double.parseDouble(row.get("sum")))));
             assertEquals(expected, actual);
         });
+    }
+
+    private static Step aggregate(
+            Object index, String query, String steps, Consumer<List<Map<String, String>>> expectation) {
+        List<Object> command = new ArrayList<>(List.of("FT.AGGREGATE", index, Entity.utf8(query)));
+        command.addAll(List.of(steps.split("(?<!') ")));
+        return new Step(
+                command,
+                reply -> expectation.accept(
+                        ((List<?>) reply).stream().skip(1).map(Results::pairs).toList()));
+    }
+
+    private static Map<String, Double> numbers(List<Map<String, String>> rows, String key, String value) {
+        return rows.stream().collect(Collectors.toMap(row -> row.get(key), row -> Double.valueOf(row.get(value))));
+    }
+
+    private Step wordCounts(Filter filter) {
+        Map<String, Double> expected = matching(filter).values().stream()
+                .map(entity -> entity.text("body"))
+                .filter(Objects::nonNull)
+                .flatMap(body -> Stream.of(body.toLowerCase(Locale.ROOT).split("[ ,.-]+")))
+                .collect(Collectors.toMap(Entity::utf8, word -> 1.0, Double::sum));
+        return aggregate(
+                index,
+                filter.text(),
+                "FILTER exists(@body) APPLY split(lower(@body),' ,.-') AS word GROUPBY 1 @word REDUCE COUNT 0 AS n DIALECT "
+                        + values.any(List.of(2, 3)),
+                rows -> assertEquals(expected, numbers(rows, "word", "n")));
+    }
+
+    private Step highestPrices(Filter filter) {
+        List<Double> expected = matching(filter).values().stream()
+                .map(Entity::price)
+                .filter(Objects::nonNull)
+                .sorted(Comparator.reverseOrder())
+                .skip(2)
+                .limit(15)
+                .toList();
+        return aggregate(
+                index,
+                filter.text(),
+                "LOAD 3 " + (index.type == Entity.Type.JSON ? "$.price" : "@price") + " AS p FILTER exists(@p) "
+                        + values.any(List.of("LIMIT 2 15 SORTBY 2 @p DESC", "SORTBY 2 @p DESC LIMIT 2 15"))
+                        + " APPLY @p+0 AS p DIALECT " + values.any(List.of(2, 3)),
+                rows -> assertEquals(
+                        expected,
+                        rows.stream().map(row -> Double.valueOf(row.get("p"))).toList()));
+    }
+
+    /** Returns a query of this index and of another, which must give the keys of the model the same scores. */
+    List<Step> sameScoresIn(String other) {
+        Filter filter = Filter.draw(values, 2, 2);
+        String query = filter.text() + " ~" + Filter.draw(values, 1, 2).text();
+        String steps = "ADDSCORES LOAD 1 @__key DIALECT 2 SCORER " + values.any(List.of("BM25STD", "TFIDF"));
+        Map<String, Double> scores = new TreeMap<>();
+        return List.of(
+                aggregate(index, query, steps, rows -> scores.putAll(numbers(rows, "__key", "__score"))),
+                aggregate(other, query, steps, rows -> {
+                    assertEquals(matching(filter).keySet(), scores.keySet());
+                    Map<String, Double> others = numbers(rows, "__key", "__score");
+                    assertEquals(scores.keySet(), others.keySet());
+                    others.forEach((key, score) -> assertEquals(score, scores.get(key), TOLERANCE, key));
+                }));
+    }
+
+    /** Returns a query of a TAG field that FT.ALTER has added for the attribute {@code code}. */
+    Step byAddedField(String name) {
+        String code = values.any(Values.CODES);
+        return keys(
+                new Filter("@" + name + ":{" + code + "}", entity -> code.equalsIgnoreCase(entity.text("code"))), 2);
     }
 
     private Step counts() {

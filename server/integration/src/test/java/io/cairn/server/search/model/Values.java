@@ -88,8 +88,11 @@ record Values(Random random) {
         return (random.nextInt(80) - 20) / 2.0;
     }
 
-    /** Returns a vector that is not zero. */
+    /** Returns a vector that is not zero. One in eight is the same, like the embedding of an empty text. */
     float[] vector() {
+        if (random.nextInt(8) == 0) {
+            return new float[] {0.5f, 1, 0, -1};
+        }
         float[] vector = new float[Entity.DIMENSIONS];
         for (int i = 0; i < vector.length; i++) {
             vector[i] = random.nextInt(19) - 9;

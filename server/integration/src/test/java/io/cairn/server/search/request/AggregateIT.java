@@ -1,7 +1,6 @@
 package io.cairn.server.search.request;
 
 import static io.cairn.server.search.request.SearchServer.words;
-import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,37 +16,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Tests FT.AGGREGATE and its cursors. */
+/** Tests the protocols and cursors of FT.AGGREGATE. Its rules are tested in the search module. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class AggregateIT {
-    /** The arguments after the index, and the reply. */
-    private static final String CASES = """
-            * # [4, [], [], [], []]
-            * LIMIT 0 0 # [4]
-            @n:[3 3] LOAD * # [1, [kind, Hut, n, 3, name, b, note, x]]
-            @n:[3 3] LOAD 5 @__key @note AS other @none # [1, [__key, k2, other, x]]
-            * GROUPBY 1 @kind REDUCE COUNT 0 # [2, [kind, hut, __generated_aliascount, 3], [kind, nil, __generated_aliascount, 1]]
-            * LOAD 1 @kind GROUPBY 1 @kind LIMIT 1 1 # [3, [kind, Hut]]
-            * GROUPBY 0 REDUCE SUM 1 @n AS s REDUCE AVG 1 n AS a REDUCE MIN 1 @n AS min REDUCE MAX 1 @n # [1, [s, 12, a, 4, min, 1, __generated_aliasmaxn, 8]]
-            * GROUPBY 0 REDUCE STDDEV 1 @n AS s REDUCE QUANTILE 2 @n 0.5 AS q # [1, [s, 3.60555127546, q, 3]]
-            * GROUPBY 0 REDUCE COUNT_DISTINCT 1 @name AS c REDUCE TOLIST 1 @name AS l # [1, [c, 2, l, [a, b]]]
-            * GROUPBY 0 REDUCE FIRST_VALUE 4 @__key BY @n DESC AS k REDUCE FIRST_VALUE 1 @n AS n # [1, [k, k4, n, 1]]
-            * SORTBY 4 @name DESC @n ASC # [4, [name, b, n, 3], [name, a, n, 1], [name, a], [n, 8]]
-            * SORTBY 2 @n DESC MAX 1 # [4, [n, 8]]
-            * SORTBY 1 @n LIMIT 1 1 # [4, [n, 3]]
-            * LOAD 1 __key FILTER !exists(@n) # [1, [__key, k3]]
-            * FILTER exists(@n)&&@n>$min APPLY @n/2 AS half PARAMS 2 min 2 # [2, [n, 3, half, 1.5], [n, 8, half, 4]]
-            * GROUPBY 1 @name REDUCE COUNT 0 AS c FILTER @c>1 GROUPBY 0 REDUCE SUM 1 @c AS all # [1, [all, 2]]
-            @n:[1 1] ADDSCORES # [1, [__score, 1]]
-            * APPLY @n+1 AS m # -Could not find the value for a parameter name, consider using EXISTS if applicable for n
-            * APPLY @name+1 AS m # -Could not convert value to a number
-            * FILTER @note # -Property `note` not loaded nor in schema
-            * GROUPBY 1 @kind SORTBY 1 @n # -Property `n` not loaded nor in schema
-            * GROUPBY 1 @kind LOAD 1 @n # -LOAD cannot be applied after projectors or reducers
-            * GROUPBY 0 REDUCE RANDOM_SAMPLE 2 @n 1 # -ERR the reducer RANDOM_SAMPLE is not supported
-            * APPLY timefmt(@n) AS t # -ERR the function timefmt is not supported
-            * APPLY 1+ AS t # -Syntax error at offset 2 near ''
-            """;
 
     private final SearchServer s = new SearchServer("--engine", "memory");
 
@@ -60,25 +31,6 @@ final class AggregateIT {
     @AfterAll
     void stop() throws IOException {
         s.close();
-    }
-
-    @Test
-    void runsItsStepsInOrder() throws IOException {
-        s.succeed("HSET k1 kind hut n 1 name a");
-        s.succeed("HSET k2 kind Hut n 3 name b note x");
-        s.succeed("HSET k3 kind hut name a");
-        s.succeed("HSET k4 n 8");
-        for (int pass = 0; pass < 2; pass++) {
-            assertAll(CASES.lines().map(line -> line.split(" # ", -1)).map(parts -> () -> {
-                boolean isRange = parts[0].startsWith("@");
-                int end = isRange ? parts[0].indexOf(']') + 1 : 1;
-                assertEquals(
-                        parts[1],
-                        s.text("FT.AGGREGATE i ?" + parts[0].substring(end), parts[0].substring(0, end)),
-                        parts[0]);
-            }));
-            s.awaitFiles("i");
-        }
     }
 
     @Test

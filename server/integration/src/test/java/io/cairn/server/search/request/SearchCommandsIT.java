@@ -1,7 +1,6 @@
 package io.cairn.server.search.request;
 
 import static io.cairn.server.search.request.SearchServer.words;
-import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,7 +11,6 @@ import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.util.List;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
@@ -28,104 +26,13 @@ final class SearchCommandsIT {
     private static final String SCHEMA =
             "PREFIX 1 h SCHEMA title TEXT WEIGHT 5 body TEXT tags TAG INDEXEMPTY code TAG CASESENSITIVE n NUMERIC INDEXMISSING at GEO";
 
-    /** A dialect, a query and the keys that match. */
-    private static final String QUERIES = """
-            1 # * # h1 h2 h3 h4
-            1 # hut # h1 h2
-            1 # running # h1 h3
-            1 # the #
-            1 # @title:hut # h1
-            1 # @title|body:lake # h2 h3
-            1 # "stone hut" # h1
-            1 # "hut stone" #
-            1 # "runs north" # h1
-            1 # lak* # h2 h3
-            1 # *ake # h2 h3
-            1 # *ton* # h1
-            1 # %hat% # h1 h2
-            1 # %%stnoe%% # h1
-            1 # e\\-mail # h3
-            1 # stone hut | lake running # h1 h3
-            1 # (hut) (stone) | (lake) (running) # h1
-            2 # (hut) (stone) | (lake) (running) # h1 h3
-            1 # -stone hut # h2 h3 h4
-            2 # -stone hut # h2
-            1 # @title:stone north #
-            2 # @title:stone north # h1
-            1 # 'hut stone' # h1
-            2 # 'hut stone' #
-            2 # hut ~lake # h1 h2
-            2 # w'l?k*' # h2 h3
-            1 # @nothing:hut #
-            1 # hut @nothing:[1 2] # h1 h2
-            1 # @tags:{RED} # h1 h2
-            1 # @tags:{dark blue | green} # h1 h3
-            1 # @tags:{dark\\ blue} # h1
-            1 # @tags:{dark.blue} # h1
-            1 # @tags:{gr*} # h3
-            1 # -@tags:{red} # h3 h4
-            2 # @tags:{"dark blue"} # h1
-            2 # @tags:{""} # h4
-            2 # @tags:{$p} # h1
-            1 # @code:{Ab} # h1
-            1 # @n:[1 2.5] # h1 h2
-            1 # @n:[(1 +inf] # h2
-            1 # @n:[-inf (1] # h3
-            2 # @n:[1] # h1
-            2 # @n>=1 # h1 h2
-            2 # @n!=1 # h2 h3 h4
-            2 # ismissing(@n) # h4
-            1 # @at:[2.35 48.85 20 km] # h1 h2
-            1 # @at:[2.35 48.85 1 mi] # h1
-            4 # (hut)=>{$weight: 2} @n:[2 3] # h2
-            """;
-
-    /** A command and its error. */
-    private static final String ERRORS = """
-            FT.CREATE i SCHEMA a TAG # Index already exists
-            FT.CREATE x SCHEMA a TAG a TEXT # Duplicate field in schema - a
-            FT.CREATE x SCHEMA a COLOUR # Invalid field type for field `a`
-            FT.CREATE x SCHEMA a TEXT PHONETIC dm:en # ERR PHONETIC is not supported
-            FT.CREATE x SCHEMA a GEOSHAPE # ERR GEOSHAPE is not supported
-            FT.CREATE x FILTER @a>1 SCHEMA a NUMERIC # ERR an index with FILTER is not supported
-            FT.CREATE x LANGUAGE chinese SCHEMA a TEXT # ERR the language chinese is not supported
-            FT.CREATE x SCHEMA v VECTOR FLAT 6 TYPE FLOAT64 DIM 2 DISTANCE_METRIC L2 # ERR the vector type FLOAT64 is not supported
-            FT.ALTER i SCHEMA ADD n TAG # Duplicate field in schema - n
-            FT.ALTER x SCHEMA ADD n TAG # Unknown index name
-            FT.INFO x # Unknown index name: no such index
-            FT.DROPINDEX x # Unknown Index name
-            FT.SEARCH x * # No such index x
-            FT.ALIASDEL x # Alias does not exist
-            FT.TAGVALS i x # No such field
-            FT.TAGVALS i n # Not a tag field
-            FT.SEARCH i (hut # Syntax error at offset 4 near
-            FT.SEARCH i "hut # Syntax error at offset 0 near "hut
-            FT.SEARCH i @n:[a] # Syntax error at offset 4 near a]
-            FT.SEARCH i @x:hut DIALECT 2 # Unknown field at offset 0 near x
-            FT.SEARCH i @n:{a} DIALECT 2 # Expected a TAG field at offset 0 near n
-            FT.SEARCH i $x DIALECT 2 # No such parameter `x`
-            FT.SEARCH i * DIALECT 5 # Bad arguments for DIALECT: Value is outside acceptable bounds
-            FT.SEARCH i * LIMIT 0 # Bad arguments for LIMIT: Expected an argument, but none provided
-            FT.SEARCH i * LIMIT 0 1000001 # LIMIT exceeds maximum of 1000000
-            FT.SEARCH i * SORTBY x # Property `x` not loaded nor in schema
-            FT.SEARCH i * RETURN 2 n AS # RETURN path AS name - must be accompanied with NAME
-            FT.SEARCH i * FAST # Unknown argument `FAST` at position 1 for <main>
-            FT.SEARCH i * HIGHLIGHT # ERR HIGHLIGHT is not supported
-            FT.SEARCH i * SUMMARIZE # ERR SUMMARIZE is not supported
-            FT.SEARCH i * SLOP 2 # ERR SLOP 2 is not supported
-            FT.SEARCH i * SCORER DISMAX # ERR SCORER DISMAX is not supported
-            """;
-
     private final SearchServer s = new SearchServer("--hash-max-listpack-value", "32");
 
     @BeforeEach
     void fill() {
         s.succeed("FLUSHALL");
         s.create("i", SCHEMA);
-        write();
-    }
 
-    private void write() {
         s.succeed(
                 "HSET h1 title ? body ? tags ? code Ab n 1 at 2.35,48.85",
                 "Stone hut",
@@ -144,46 +51,6 @@ final class SearchCommandsIT {
     }
 
     @Test
-    void matchesTheSameKeysBeforeAndAfterTheyAreInTheFiles() throws IOException {
-        s.succeed("MULTI");
-        write();
-        QUERIES.lines()
-                .map(line -> line.split(" #", -1))
-                .forEach(parts -> s.succeed(
-                        "FT.SEARCH i ? NOCONTENT PARAMS 2 p ? DIALECT ?", parts[1].strip(), "dark blue", parts[0]));
-        List<?> replies = (List<?>) s.call("EXEC");
-        List<String> lines = QUERIES.lines().toList();
-        s.awaitFiles("i");
-        assertAll(Stream.iterate(0, i -> i + 1).limit(lines.size()).map(i -> () -> {
-            String[] parts = lines.get(i).split(" #", -1);
-            Object inFiles =
-                    s.call("FT.SEARCH i ? NOCONTENT PARAMS 2 p ? DIALECT ?", parts[1].strip(), "dark blue", parts[0]);
-            assertEquals(parts[2].strip(), sortedKeys(inFiles), lines.get(i));
-            assertEquals(parts[2].strip(), sortedKeys(replies.get(replies.size() - lines.size() + i)), lines.get(i));
-        }));
-    }
-
-    private static String sortedKeys(Object reply) {
-        return reply instanceof List<?> found
-                ? String.join(
-                        " ",
-                        new TreeSet<>(found.stream()
-                                .skip(1)
-                                .map(key -> key.toString().substring(1))
-                                .toList()))
-                : reply.toString();
-    }
-
-    @Test
-    void refusesBadCommandsWithTheErrorsOfRedis() {
-        assertAll(ERRORS.lines()
-                .map(line -> line.split(" # ", -1))
-                .map(parts ->
-                        () -> assertEquals("-" + parts[1], s.text(parts[0]).strip(), parts[0])));
-        assertEquals("[+i]", s.text("FT._LIST"));
-    }
-
-    @Test
     void ordersByScoreAndThenByTheLastWrite() throws IOException {
         assertEquals("h1 h2", s.keys("i", "hut", ""));
         assertEquals("h2 h3", s.keys("i", "lake", ""));
@@ -197,34 +64,16 @@ final class SearchCommandsIT {
     }
 
     @Test
-    void sortsByAnyFieldWithMissingValuesLast() {
-        assertEquals("h3 h1 h2 h4", s.keys("i", "*", "SORTBY n"));
-        assertEquals("h2 h1 h3 h4", s.keys("i", "*", "SORTBY n DESC"));
-        assertEquals("h2 h1 h3 h4", s.keys("i", "*", "SORTBY title ASC"));
-        assertEquals("h1 h2 h4 h3", s.keys("i", "*", "SORTBY title DESC"));
-        assertEquals("[4, h1, #1, [n, 1]]", s.text("FT.SEARCH i * WITHSORTKEYS SORTBY n LIMIT 1 1 RETURN 1 n"));
-    }
-
-    @Test
-    void restrictsAQueryByOptions() {
-        assertEquals("h3", s.keys("i", "running", "VERBATIM"));
-        assertEquals("h2", s.keys("i", "hut", "INFIELDS 1 body"));
-        assertEquals("h2 h4", s.keys("i", "*", "INKEYS 3 h4 h2 other"));
-        assertEquals("h2", s.keys("i", "*", "FILTER n (1 inf"));
-        assertEquals("h3", s.keys("i", "*", "GEOFILTER at 13 52 100 km"));
-    }
-
-    @Test
     void returnsTheContentsOfHashes() throws IOException {
         assertEquals("[1, h4, [tags, ]]", s.text("FT.SEARCH i ismissing(@n) DIALECT 2"));
         assertEquals("[1, h3, [count, -3]]", s.text("FT.SEARCH i @tags:{green} RETURN 4 n AS count title"));
         assertEquals("[1, h3]", s.text("FT.SEARCH i @tags:{green} RETURN 0"));
-        assertEquals("[1, h3, 1, [n, -3]]", s.text("FT.SEARCH i @tags:{green} WITHSCORES RETURN 1 n"));
+        assertEquals("[1, h3, 1, [n, -3]]", s.text("FT.SEARCH i @tags:{green} SCORER DOCSCORE WITHSCORES RETURN 1 n"));
         try (RemoteSubject resp3 = s.connect()) {
             resp3.call("HELLO", "3");
             assertEquals(
                     "%[+attributes, [], +format, +STRING, +results, [%[+id, $h3, +score, ,1, +extra_attributes, %[$n, $-3], +values, []]], +total_results, 1, +warning, []]",
-                    resp3.call(words("FT.SEARCH i @tags:{green} WITHSCORES RETURN 1 n"))
+                    resp3.call(words("FT.SEARCH i @tags:{green} SCORER DOCSCORE WITHSCORES RETURN 1 n"))
                             .toString());
             assertEquals("~[+i]", resp3.call("FT._LIST").toString());
             assertEquals("~[$Ab, $ab]", resp3.call("FT.TAGVALS", "i", "code").toString());
