@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.EngineOptions;
@@ -13,30 +14,21 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.types.IndexDefinitions;
-import io.cairn.server.command.Call;
-import io.cairn.server.command.Command;
-import io.cairn.server.command.CommandException;
-import io.cairn.server.command.Flag;
-import io.cairn.server.command.Reply;
 import io.cairn.server.command.json.JsonCommands;
 import io.cairn.server.command.search.SearchCommands;
-import io.cairn.server.differential.Answers;
-import io.cairn.server.differential.Families;
+import io.cairn.server.differential.Node;
 import io.cairn.server.search.index.Index;
 import io.cairn.server.search.index.Indexes;
 import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.function.ObjIntConsumer;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,15 +37,14 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class SearchNode {
     private static final Pattern WORD = Pattern.compile("`([^`]*)`|[^ ]+");
 
-    private final Map<String, Command> commands = new HashMap<>();
     private Engine engine;
     private Indexes indexes;
     private Queries queries;
-    private CommittableBatch batch;
+    private Node node;
 
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
-        CommandExecutor executor = new Replay();
+        CommandExecutor executor = new NoReplay();
         engine = Engine.open(EngineOptions.defaults(directory).inMemory(true), executor, SnapshotSource.NONE);
         indexes = new Indexes(engine, executor, directory.resolve("search"));
         queries = new Queries(indexes, engine.context(), () -> Await.PATIENCE_MILLIS, () -> 1);
@@ -62,17 +53,14 @@ abstract class SearchNode {
                 .indexes()
                 .onDefinitions(() ->
                         indexes.define(IndexDefinitions.all(engine.keyspace().store())));
-        Stream.of(
-                        Families.commands(),
-                        JsonCommands.commands(),
-                        new SearchCommands(() -> queries, () -> true).commands())
-                .flatMap(List::stream)
-                .forEach(command -> commands.put(command.name(), command));
-        batch = new CommittableBatch(engine.context(), true);
+        node = new Node(engine.context(), new Random(1))
+                .with(JsonCommands.commands())
+                .with(new SearchCommands(() -> queries, () -> true).commands());
     }
 
     @AfterEach
     void close() throws IOException {
+        node.close();
         queries.close();
         indexes.close();
         engine.close();
@@ -89,29 +77,10 @@ abstract class SearchNode {
                 .map(ByteText::bytes)
                 .toArray(byte[][]::new);
         Object[] reply = new Object[1];
-        batch.exclusively(() -> reply[0] = run(args));
-        return reply[0];
-    }
-
-    private Command command(byte[][] args) {
-        return commands.get(ByteText.of(args[0]).toLowerCase(Locale.ROOT));
-    }
-
-    private Object run(byte[][] args) {
-        CommittableBatch.Mark mark = batch.mark();
+        CommittableBatch batch = node.batch();
         batch.needs().grantHeap(batch.settings().maxHeapBytes());
-        batch.beginUnit(command(args).is(Flag.WRITE));
-        try {
-            Call call = new Call(batch, 0, args, null);
-            Reply reply = command(args).handler().run(call);
-            call.finish();
-            return Answers.of(reply);
-        } catch (CommandException e) {
-            batch.rollback(mark);
-            return "-" + e.reply();
-        } finally {
-            batch.endUnit();
-        }
+        batch.exclusively(() -> reply[0] = node.call(args)); // With both, no command has to be retried.
+        return reply[0];
     }
 
     /** Returns a reply as text in which bulk strings have no mark. */
@@ -152,10 +121,12 @@ abstract class SearchNode {
         return found.stream().skip(1).map(key -> key.toString().substring(1)).toList();
     }
 
-    /** Runs the assertions once in the transaction of the writes, and once when those are in the files. */
+    /** Runs the assertions once while the written keys are pending, and once when they are in the files. */
     void check(Runnable writes, Runnable assertions) throws IOException {
-        batch.exclusively(() -> {
+        node.batch().exclusively(() -> {
             writes.run();
+            node.commit();
+            assertTrue(indexes.all().stream().anyMatch(index -> index.pendingKeys() > 0));
             assertions.run();
         });
         awaitFiles();
@@ -178,8 +149,8 @@ abstract class SearchNode {
         assertTable(rest -> text(prefix + " " + rest), table);
     }
 
-    /** Finds the keys of logged commands. The directory is new, so none is replayed. */
-    private final class Replay implements CommandExecutor {
+    /** The directory is new, so nothing reads the WAL. */
+    private static final class NoReplay implements CommandExecutor {
         @Override
         public void execute(CommandBatch unused, int db, byte[][] args) {
             throw new AssertionError("a command was replayed");
@@ -192,9 +163,7 @@ abstract class SearchNode {
 
         @Override
         public void keys(int db, byte[][] args, ObjIntConsumer<byte[]> each) {
-            if (command(args) != null) {
-                command(args).eachKey(db, args, each);
-            }
+            throw new AssertionError("an index has read the WAL");
         }
     }
 }
