@@ -38,12 +38,16 @@ public record Query(
                         scoring);
     }
 
-    /** Returns whether two matches can have different scores. */
+    /**
+     * Returns whether the matches must be ordered by their scores. Beside a distance, tags alone do not rank them,
+     * because clients use tags as filters and expect the nearest vector first.
+     */
     public boolean isRanked() {
-        return scoring != Scoring.DOCSCORE
-                && Keyword.of(condition).stream()
-                        .anyMatch(keyword ->
-                                scoring == Scoring.TFIDF || keyword.terms().isText() || !keyword.isRequired());
+        return scoring != Scoring.DOCSCORE && Keyword.of(condition).stream().anyMatch(this::ranks);
+    }
+
+    private boolean ranks(Keyword keyword) {
+        return keyword.terms().isText() || (distance == null && (scoring == Scoring.TFIDF || !keyword.isRequired()));
     }
 
     /** Returns whether a property is the distance. */

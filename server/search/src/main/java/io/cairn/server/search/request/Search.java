@@ -38,9 +38,9 @@ final class Search {
         }
     }
 
-    private static final Comparator<Ranked> BY_SCORE = Comparator.comparingDouble(
-                    (Ranked ranked) -> -ranked.hit().score())
-            .thenComparing(Ranked::hit, Hit.BY_DISTANCE);
+    private static final Comparator<Ranked> BY_DISTANCE = Comparator.comparing(Ranked::hit, Hit.BY_DISTANCE);
+    private static final Comparator<Ranked> BY_SCORE =
+            Comparator.comparingDouble((Ranked ranked) -> -ranked.hit().score()).thenComparing(BY_DISTANCE);
 
     private final SearchRequest request;
     private final View view;
@@ -90,7 +90,8 @@ final class Search {
     }
 
     private List<Ranked> best(Hits hits) throws IOException {
-        Comparator<Ranked> order = request.sortBy == null ? BY_SCORE : this::compareByValue;
+        Comparator<Ranked> order =
+                request.sortBy != null ? this::compareByValue : request.query.isRanked() ? BY_SCORE : BY_DISTANCE;
         PriorityQueue<Ranked> best = new PriorityQueue<>(order.reversed());
         int wanted = request.offset + request.count;
         for (Hit hit = hits.next(); hit != null; hit = hits.next()) {

@@ -1,11 +1,20 @@
 package io.cairn.server.search.lucene;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.lucene.document.Field.Store;
+import org.apache.lucene.document.LongPoint;
+import org.apache.lucene.document.NumericDocValuesField;
+import org.apache.lucene.document.TextField;
+import org.apache.lucene.index.CheckIndex;
+import org.apache.lucene.index.IndexWriter;
+import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.store.BufferedIndexInput;
 import org.apache.lucene.store.IOContext;
 import org.apache.lucene.store.IndexInput;
@@ -32,6 +41,26 @@ final class IndexDirectoryTest {
                     }
                     assertEquals(3, file.randomAccessSlice(1, 2).readByte(1));
                 }
+            }
+        }
+    }
+
+    /** Only large segments have separate files, so no other test reads them. */
+    @Test
+    void luceneReadsSeparateFilesInBothWays(@TempDir Path path) throws IOException {
+        Random random = new Random(1);
+        try (IndexDirectory directory = new IndexDirectory(path, random::nextBoolean)) {
+            try (IndexWriter writer = new IndexWriter(directory, new IndexWriterConfig().setUseCompoundFile(false))) {
+                for (int n = 0; n < 600; n++) {
+                    writer.addDocument(List.of(
+                            new TextField("t", "all w" + n % 7, Store.NO),
+                            new LongPoint("p", n),
+                            new NumericDocValuesField("v", n)));
+                }
+            }
+            try (CheckIndex check = new CheckIndex(directory)) {
+                check.setThreadCount(1);
+                assertTrue(check.checkIndex().clean);
             }
         }
     }

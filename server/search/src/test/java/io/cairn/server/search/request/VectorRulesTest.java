@@ -69,6 +69,14 @@ final class VectorRulesTest extends SearchNode {
         });
     }
 
+    @Test
+    void aRareTagDoesNotPrecedeANearerVector() throws IOException {
+        create("i SCHEMA g TAG v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2");
+        check(
+                "HSET c g rare v CCCC\nHSET b g common v BBBB\nHSET a g common v AAAA",
+                () -> assertEquals(List.of("a", "b", "c"), nearest("i", "(@g:{rare|common})", 3, "AAAA")));
+    }
+
     /** The second round merges a graph that has copies, and the third one whose original has been deleted. */
     @Seeded(runs = 1, longRuns = 10)
     void repeatedVectorsHideNoKeys(long seed) throws IOException {
