@@ -175,7 +175,9 @@ public record ReplicaHello(
 
     /** Returns a copy for the version that a Valkey replica announced, such as 9.1.0. An invalid version is ignored. */
     public ReplicaHello withVersion(String version) {
-        RdbDialect known = version.matches("(9|[1-9][0-9]+)\\..*") ? RdbDialect.VALKEY_9 : RdbDialect.COMMON;
+        RdbDialect known = version.startsWith("9.0.")
+                ? RdbDialect.VALKEY_9
+                : version.matches("(9|[1-9][0-9]+)\\..*") ? RdbDialect.VALKEY_9_1 : RdbDialect.COMMON;
         return new ReplicaHello(
                 listeningPort, ip, rdbOnly, contents, atLeast(known), capabilities, ids, quorumHello, chunks);
     }
@@ -200,12 +202,16 @@ public record ReplicaHello(
 
     /**
      * Applies the dialect of dump files to a client that wants only a snapshot and announced no dialect, because such a
-     * client saves a file for other programs to read.
+     * client saves a file for other programs to read. The dialect of Redis 8.8 also applies to a replica of Redis 8,
+     * whose handshake does not reveal its release.
      */
     public ReplicaHello orFile(RdbDialect ofFiles) {
-        return !rdbOnly || dialect != RdbDialect.COMMON
-                ? this
-                : new ReplicaHello(listeningPort, ip, true, contents, ofFiles, capabilities, ids, quorumHello, chunks);
+        boolean applies = (rdbOnly && dialect == RdbDialect.COMMON)
+                || (dialect == RdbDialect.REDIS_8 && ofFiles == RdbDialect.REDIS_8_8);
+        return applies
+                ? new ReplicaHello(
+                        listeningPort, ip, rdbOnly, contents, ofFiles, capabilities, ids, quorumHello, chunks)
+                : this;
     }
 
     /** Returns a copy with the given snapshot contents. */

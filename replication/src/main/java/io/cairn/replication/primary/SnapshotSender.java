@@ -10,6 +10,7 @@ import io.cairn.replication.peer.SyncProgress;
 import io.cairn.snapshot.chunk.Chunk;
 import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.snapshot.chunk.ChunkSource;
+import io.cairn.snapshot.rdb.RdbDialect;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOrigin;
 import io.cairn.snapshot.rdb.RdbOutput;
@@ -189,6 +190,12 @@ final class SnapshotSender {
                     "replica does not support hash field expiration; sent hashes without field TTLs, expired fields are"
                             + " still deleted through replication hashes={}",
                     writer.untimedHashes());
+        }
+        if (writer.nonPortableValues() > 0 && options.dialect() == RdbDialect.REDIS_8) {
+            LOG.warn(
+                    "sent stream values that Redis 8.8 and 8.10 cannot read; if the replica runs one of these releases,"
+                            + " set dump-format redis-8.8 and repeat its full resync values={}",
+                    writer.nonPortableValues());
         }
         if (writer.streamsWithoutProducerState() > 0) {
             LOG.warn(

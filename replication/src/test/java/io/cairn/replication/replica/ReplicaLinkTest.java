@@ -246,7 +246,15 @@ class ReplicaLinkTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"REDIS0060", "REDIS0014\7\1k\201module-1", "REDIS0014\34\1k", "REDIS0009\376\77"})
+    @ValueSource(
+            strings = {
+                "REDIS0099",
+                "REDIS0060\310",
+                "VALKEY081\27\1k",
+                "REDIS0014\7\1k\201module-1",
+                "REDIS0014\34\1k",
+                "REDIS0009\376\77"
+            })
     void waitsMinutesAfterASnapshotThatCanNeverBeLoaded(String unloadable) throws IOException {
         follow();
         offer(unloadable);

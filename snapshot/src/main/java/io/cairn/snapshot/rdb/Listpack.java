@@ -18,7 +18,7 @@ import java.util.Arrays;
  *             | F1 2 bytes | F2 3 bytes | F3 4 bytes | F4 8 bytes     number, signed
  * </pre>
  *
- * <p>Numbers are little-endian unless noted otherwise.
+ * <p>Numbers are little-endian unless noted otherwise. Both forms of the {@link BackLength} are accepted.
  */
 final class Listpack implements Elements {
     private static final int HEADER = 6;
@@ -29,6 +29,7 @@ final class Listpack implements Elements {
     private final int count;
     private int at = HEADER;
     private int read;
+    private boolean isPortable = true;
 
     Listpack(byte[] blob) throws BadEncodingException {
         if (blob.length < HEADER + 1
@@ -46,10 +47,12 @@ final class Listpack implements Elements {
         int index = HEADER;
         while (index < end) {
             long size = dataBytes(index, end);
-            long next = index + size + backBytes(size);
-            if (next > end || !hasBackLength(index + (int) size, size)) {
+            long back = index + size;
+            long next = back < end ? back + backBytes((int) back, size) : Long.MAX_VALUE;
+            if (next > end || !hasBackLength((int) back, size)) {
                 throw new BadEncodingException("listpack entry " + entries + " has an invalid length");
             }
+            isPortable &= !BackLength.differsFor(size);
             index = (int) next;
             entries++;
         }
@@ -94,25 +97,18 @@ final class Listpack implements Elements {
                 : (first & 0x0F) << 8 | (blob[index + 1] & 0xFF);
     }
 
-    /**
-     * The size of the back length that follows an entry. As in Redis, the thresholds are one less than the powers of
-     * two.
-     */
-    static int backBytes(long dataBytes) {
-        if (dataBytes <= 127) {
-            return 1;
-        }
-        if (dataBytes < 16383) {
-            return 2;
-        }
-        if (dataBytes < 2097151) {
-            return 3;
-        }
-        return dataBytes < 268435455 ? 4 : 5;
+    /** The size of the back length at an index, in whichever form it is written. */
+    private int backBytes(int index, long dataBytes) {
+        return (blob[index] == 0 ? BackLength.LONG : BackLength.SHORT).bytes(dataBytes);
+    }
+
+    /** Whether every release of Redis and Valkey reads this listpack; see {@link BackLength}. */
+    boolean isPortable() {
+        return isPortable;
     }
 
     private boolean hasBackLength(int index, long dataBytes) {
-        int bytes = backBytes(dataBytes);
+        int bytes = backBytes(index, dataBytes);
         for (int i = 0; i < bytes; i++) {
             long digit = (dataBytes >>> (7 * (bytes - 1 - i)) & 0x7F) | (i == 0 ? 0 : 0x80);
             if ((blob[index + i] & 0xFF) != digit) {
@@ -177,13 +173,13 @@ final class Listpack implements Elements {
     }
 
     private byte[] number(long value, int dataBytes) {
-        at += dataBytes + backBytes(dataBytes);
+        at += dataBytes + backBytes(at + dataBytes, dataBytes);
         return DecimalText.text(value);
     }
 
     private byte[] string(int head, int length) {
         byte[] text = Arrays.copyOfRange(blob, at + head, at + head + length);
-        at += head + length + backBytes(head + length);
+        at += head + length + backBytes(at + head + length, head + length);
         return text;
     }
 }

@@ -7,9 +7,20 @@ final class ListpackBuilder {
     private static final int HEADER = 6;
     private static final int UNKNOWN_COUNT = 0xFFFF;
 
+    private final BackLength backLength;
     private byte[] blob = new byte[1024];
     private int at = HEADER;
     private int entries;
+    private long nonPortableEntries;
+
+    ListpackBuilder(BackLength backLength) {
+        this.backLength = backLength;
+    }
+
+    /** The number of entries, in all listpacks so far, for which the forms of the back length differ. */
+    long nonPortableEntries() {
+        return nonPortableEntries;
+    }
 
     /** Starts a new, empty listpack. */
     void clear() {
@@ -73,7 +84,8 @@ final class ListpackBuilder {
     }
 
     private void putBackLength(int dataBytes) {
-        int bytes = Listpack.backBytes(dataBytes);
+        int bytes = backLength.bytes(dataBytes);
+        nonPortableEntries += BackLength.differsFor(dataBytes) ? 1 : 0;
         for (int i = bytes - 1; i >= 0; i--) {
             blob[at++] = (byte) ((dataBytes >>> (7 * i) & 0x7F) | (i == bytes - 1 ? 0 : 0x80));
         }

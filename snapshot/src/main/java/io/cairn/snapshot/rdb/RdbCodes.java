@@ -4,12 +4,21 @@ import io.cairn.engine.entry.ValueType;
 
 /** The constants of the RDB format: opcodes, value types, and length and string encodings. */
 final class RdbCodes {
-    static final int NEWEST_READ = 14;
-    /** The RDB version of Valkey 9, which is numbered independently of Redis. */
+    /** The RDB version of Redis 8.10. */
+    static final int FIRST_WITH_TEMPLATES = 15;
+    /** The RDB version of Valkey 9.0. Valkey counts on from here, and leaves the lower numbers to Redis. */
     static final int VALKEY = 80;
+    /** The header of Valkey has three digits. */
+    static final int MAX_VERSION = 999;
     /** Earlier versions have no checksum at the end. */
     static final int FIRST_WITH_CHECKSUM = 5;
 
+    static final int OPCODE_ENTERPRISE_LRU = 107;
+    static final int OPCODE_ENTERPRISE_SLOT = 121;
+    /** Redis and Valkey number their types upwards from 0, and their opcodes downwards from 255. */
+    static final int FIRST_OPCODE = 128;
+
+    static final int OPCODE_HASH_TEMPLATE = 242;
     static final int OPCODE_KEY_META = 243;
     /** Valkey's meaning of the opcode that Redis uses for module key metadata. */
     static final int OPCODE_VALKEY_SLOT_IMPORT = 243;
@@ -54,6 +63,10 @@ final class RdbCodes {
     static final int TYPE_STREAM_4 = 26;
     static final int TYPE_STREAM_5 = 27;
     static final int TYPE_ARRAY = 28;
+    static final int TYPE_HASH_TEMPLATE_LISTPACK = 29;
+    static final int TYPE_HASH_TEMPLATE_LISTPACK_REF = 30;
+    static final int TYPE_HASH_TEMPLATE_ARRAY = 31;
+    static final int TYPE_HASH_TEMPLATE_ARRAY_REF = 32;
     /** Valkey's meaning of type 22. */
     static final int TYPE_VALKEY_HASH_2 = 22;
 
@@ -82,12 +95,39 @@ final class RdbCodes {
 
     private RdbCodes() {}
 
-    static boolean isSupportedType(int type) {
-        return (type >= 0 && type <= TYPE_ZSET_2) || (type >= TYPE_HASH_ZIPMAP && type <= TYPE_STREAM_5);
+    static boolean isValkey(int version) {
+        return version >= VALKEY;
+    }
+
+    /** Whether a version is so new that an unknown code is more likely an addition than corruption. */
+    static boolean mayHaveAdditions(int version) {
+        return version >= FIRST_WITH_TEMPLATES && version != VALKEY;
+    }
+
+    static boolean hasTemplates(int version) {
+        return version >= FIRST_WITH_TEMPLATES && !isValkey(version);
+    }
+
+    static boolean isSupportedType(int type, int version) {
+        int last = isValkey(version)
+                ? TYPE_VALKEY_HASH_2
+                : hasTemplates(version) ? TYPE_HASH_TEMPLATE_ARRAY_REF : TYPE_STREAM_5;
+        return type <= TYPE_ZSET_2 || (type >= TYPE_HASH_ZIPMAP && type <= last && type != TYPE_ARRAY);
+    }
+
+    /** The name of an unsupported opcode in messages. */
+    static String opcodeName(int opcode, int version) {
+        if (isValkey(version)) {
+            return opcode == 242 ? "embedded command" : "unknown";
+        }
+        return opcode == 241 ? "key that BLESS protects from eviction" : "unknown";
     }
 
     /** The name of a type in messages. */
-    static String typeName(int type) {
+    static String typeName(int type, int version) {
+        if (isValkey(version) && type > TYPE_VALKEY_HASH_2) {
+            return type == 23 ? "path hash" : "unknown";
+        }
         return switch (type) {
             case TYPE_STRING -> "string";
             case TYPE_LIST -> "list";
@@ -110,6 +150,10 @@ final class RdbCodes {
             case TYPE_LIST_QUICKLIST_2 -> "quicklist of listpacks";
             case TYPE_SET_LISTPACK -> "listpack set";
             case 22, 23, 24, 25 -> "hash with expiring fields";
+            case 29, 30, 31, 32 -> "hash with a template";
+            case 33 -> "Roaring bitmap";
+            case 34, 35 -> "set with expiring members";
+            case 36 -> "GCRA rate limiter";
             default -> "unknown";
         };
     }

@@ -18,8 +18,14 @@ public enum RdbDialect {
     /** Hash field expiration as Valkey has written it since 9.0. */
     VALKEY_9,
 
+    /** Like {@link #VALKEY_9}, with the short back length of listpack entries. */
+    VALKEY_9_1,
+
     /** Hash field expiration and streams with idempotent producer state, but no nacked entries. */
     REDIS_8_6,
+
+    /** Like {@link #NEWEST}, with the short back length of listpack entries that Redis 8.8 and 8.10 need. */
+    REDIS_8_8,
 
     /** Hash field expiration, streams with idempotent producer state (Redis 8.6) and nacked entries (Redis 8.8). */
     NEWEST;
@@ -27,5 +33,14 @@ public enum RdbDialect {
     /** Whether the dialect can encode hash field expiration. */
     public boolean hasFieldExpiry() {
         return this != COMMON;
+    }
+
+    /** Whether the stream has the header and the type numbers of Valkey 9. */
+    public boolean isValkey() {
+        return this == VALKEY_9 || this == VALKEY_9_1;
+    }
+
+    BackLength backLength() {
+        return this == VALKEY_9_1 || this == REDIS_8_8 ? BackLength.SHORT : BackLength.LONG;
     }
 }

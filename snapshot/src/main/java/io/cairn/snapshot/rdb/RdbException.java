@@ -9,6 +9,7 @@ import java.io.IOException;
  */
 public abstract sealed class RdbException extends IOException
         permits CorruptRdbException,
+                UnsupportedRdbContentException,
                 UnsupportedRdbTypeException,
                 UnsupportedRdbVersionException,
                 DatabaseOutOfRangeException {

@@ -15,14 +15,15 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Locale;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads one RDB stream of version 1 to 14, or Valkey's version 80, and passes its keys to a sink.
+ * Reads one RDB stream of Redis or Valkey, and passes its keys to a sink.
  *
  * <ul>
+ *   <li>A version is never refused for being new, because a changed layout gets a new type number. An unknown type or
+ *       opcode cannot be skipped, so it ends the read with an exception that names it.
  *   <li>Strings, lists, sets, sorted sets and hashes are supported in every encoding that Redis has written.
  *   <li>An array or a value of an unknown module type is refused with the name of its key, or skipped and logged if the options say so.
  *   <li>The input is untrusted. Invalid data causes a {@link CorruptRdbException}, and memory is allocated only for
@@ -43,9 +44,12 @@ import org.slf4j.LoggerFactory;
 public final class RdbReader {
     private static final Logger log = LoggerFactory.getLogger(RdbReader.class);
 
-    /** The newest RDB version of Redis that can be read. */
-    public static final int NEWEST_VERSION = RdbCodes.NEWEST_READ;
+    /** The highest possible version number. */
+    public static final int MAX_VERSION = RdbCodes.MAX_VERSION;
 
+    private static final long MAX_TEMPLATE_BYTES = Runtime.getRuntime().maxMemory() / 16;
+
+    private final HashTemplates templates;
     private final RdbSource source;
     private final RdbReadOptions options;
     private int version;
@@ -60,6 +64,7 @@ public final class RdbReader {
     public RdbReader(RdbInput input, RdbReadOptions options) {
         this.source = new RdbSource(input, options);
         this.options = options;
+        this.templates = new HashTemplates(source, MAX_TEMPLATE_BYTES);
     }
 
     /**
@@ -80,12 +85,14 @@ public final class RdbReader {
     public long read(EntrySink sink, RdbEvents events) throws IOException {
         version = readHeader();
         events.version(version);
-        ValueReader values = new ValueReader(source, sink, version == RdbCodes.VALKEY);
+        ValueReader values = new ValueReader(source, sink, version, templates);
         long expireAtMillis = -1;
         KeyAccess access = null;
         while (true) {
             int opcode = source.unsignedByte();
-            if (version < RdbCodes.FIRST_WITH_CHECKSUM && opcode < RdbCodes.OPCODE_EXPIRETIME_MS && opcode >= 128) {
+            if (version < RdbCodes.FIRST_WITH_CHECKSUM
+                    && opcode < RdbCodes.OPCODE_EXPIRETIME_MS
+                    && opcode >= RdbCodes.OPCODE_ENTERPRISE_LRU) {
                 // A corrupted version number must not disable the checksum that would detect the corruption.
                 throw source.corrupt("opcode=" + opcode + " in version=" + version);
             }
@@ -99,11 +106,23 @@ public final class RdbReader {
                 case RdbCodes.OPCODE_AUX -> aux(sink, events, KeyText.of(source.string()), source.string());
                 case RdbCodes.OPCODE_MODULE_AUX -> moduleData(sink);
                 case RdbCodes.OPCODE_KEY_META -> {
-                    if (version == RdbCodes.VALKEY) {
+                    if (RdbCodes.isValkey(version)) {
                         slotImport(sink);
                     } else {
                         skipKeyMeta();
                     }
+                }
+                case RdbCodes.OPCODE_HASH_TEMPLATE -> {
+                    if (!RdbCodes.hasTemplates(version)) {
+                        throw unknownOpcode(opcode);
+                    }
+                    templates.define();
+                }
+                case RdbCodes.OPCODE_ENTERPRISE_LRU, RdbCodes.OPCODE_ENTERPRISE_SLOT -> {
+                    if (RdbCodes.isValkey(version)) {
+                        throw unknownOpcode(opcode);
+                    }
+                    source.number();
                 }
                 case RdbCodes.OPCODE_FUNCTION2 -> library(sink, source.string());
                 case RdbCodes.OPCODE_FUNCTION_PRE_GA -> libraryOfReleaseCandidate(sink);
@@ -127,8 +146,8 @@ public final class RdbReader {
                         source.skip(resumePosition - source.position());
                         db = resumeDb;
                     } else {
-                        byte[] key = key(opcode, values, expireAtMillis, events);
-                        if (key != null && access != null) {
+                        byte[] key = name(opcode);
+                        if (value(opcode, key, values, expireAtMillis, events) && access != null) {
                             sink.accessed(db, key, expireAtMillis, access);
                         }
                         events.key(db, source.position());
@@ -138,6 +157,27 @@ public final class RdbReader {
                 }
             }
         }
+    }
+
+    /**
+     * Reads the type and value of a DUMP payload instead of a stream, and passes them to the sink as a key with an empty name.
+     *
+     * @param payloadVersion the version in the payload's footer
+     * @return the number of bytes consumed
+     */
+    public long readValue(int payloadVersion, EntrySink sink) throws IOException {
+        version = payloadVersion;
+        int type = source.unsignedByte();
+        if (type >= RdbCodes.FIRST_OPCODE) {
+            throw unknownOpcode(type);
+        }
+        value(type, new byte[0], new ValueReader(source, sink, version, templates), -1, RdbEvents.NONE);
+        return source.position();
+    }
+
+    /** Whether all listpacks so far are encoded alike by every release of Redis and Valkey. */
+    public boolean hasOnlyPortableListpacks() {
+        return source.isPortable();
     }
 
     /** The bytes that were read from the input after the end of the RDB. They belong to the caller. */
@@ -168,21 +208,16 @@ public final class RdbReader {
     /** Reads only the magic number and returns the version, for a caller that does not call {@link #read}. */
     public int readHeader() throws IOException {
         String magic = new String(source.bytes(9), StandardCharsets.ISO_8859_1);
-        if (magic.matches("VALKEY[0-9]{3}")) {
-            if (magic.endsWith(Integer.toString(RdbCodes.VALKEY))) {
-                return RdbCodes.VALKEY;
-            }
-            throw new UnsupportedRdbVersionException(magic, RdbCodes.NEWEST_READ, source.position());
-        }
-        if (!magic.matches("REDIS[0-9]{4}")) {
+        boolean isValkey = magic.matches("VALKEY[0-9]{3}");
+        if (!isValkey && !magic.matches("REDIS[0-9]{4}")) {
             throw source.corrupt("the stream does not begin with REDIS and a version:");
         }
-        int number = Integer.parseInt(magic.substring(5));
+        int number = Integer.parseInt(magic.substring(isValkey ? 6 : 5));
         if (number < 1) {
             throw source.corrupt("version=" + number);
         }
-        if (number > RdbCodes.NEWEST_READ) {
-            throw new UnsupportedRdbVersionException(Integer.toString(number), RdbCodes.NEWEST_READ, source.position());
+        if (isValkey != RdbCodes.isValkey(number)) {
+            throw new UnsupportedRdbVersionException(number, source.position());
         }
         return number;
     }
@@ -277,34 +312,50 @@ public final class RdbReader {
         return (int) index;
     }
 
-    /** Reads a key, and returns its name if it was passed to the sink. */
-    private byte @Nullable [] key(int type, ValueReader values, long expireAtMillis, RdbEvents events)
-            throws IOException {
-        boolean isSupported =
-                RdbCodes.isSupportedType(type) && (version != RdbCodes.VALKEY || type <= RdbCodes.TYPE_VALKEY_HASH_2);
-        if (!isSupported && type >= 128) {
-            throw source.corrupt("opcode=" + type);
+    /** Reads the name of a key. If none follows an unknown type, that number was an opcode. */
+    private byte[] name(int type) throws IOException {
+        if (type >= RdbCodes.FIRST_OPCODE) {
+            throw unknownOpcode(type);
         }
-        byte[] key = source.string();
+        try {
+            return source.string();
+        } catch (CorruptRdbException e) {
+            throw type <= RdbCodes.TYPE_HASH_TEMPLATE_ARRAY_REF ? e : unknownOpcode(type);
+        }
+    }
+
+    private RdbException unknownOpcode(int opcode) {
+        return RdbCodes.mayHaveAdditions(version)
+                ? new UnsupportedRdbContentException(
+                        "RDB opcode " + opcode + " (" + RdbCodes.opcodeName(opcode, version)
+                                + ") is not supported: version=" + version,
+                        source.position())
+                : source.corrupt("opcode=" + opcode);
+    }
+
+    /** Reads the value of a key, and returns whether it was passed to the sink. */
+    private boolean value(int type, byte[] key, ValueReader values, long expireAtMillis, RdbEvents events)
+            throws IOException {
         ModuleId module = type == RdbCodes.TYPE_MODULE ? ModuleId.of(source.number()) : null;
         if (module != null && values.readModule(module, db, key, expireAtMillis)) {
             keys++;
-            return key;
+            return true;
         }
-        if (!isSupported) {
-            skipValue(type, RdbCodes.typeName(type) + (module == null ? "" : " " + module.name()), key, events);
+        if (!RdbCodes.isSupportedType(type, version)) {
+            skipValue(
+                    type, RdbCodes.typeName(type, version) + (module == null ? "" : " " + module.name()), key, events);
         } else if (values.read(type, db, key, expireAtMillis)) {
             keys++;
-            return key;
+            return true;
         } else {
             emptyKeys++;
         }
-        return null;
+        return false;
     }
 
     private void skipValue(int type, String typeName, byte[] key, RdbEvents events) throws IOException {
         boolean isSkippable =
-                type == RdbCodes.TYPE_MODULE || (type == RdbCodes.TYPE_ARRAY && version != RdbCodes.VALKEY);
+                type == RdbCodes.TYPE_MODULE || (type == RdbCodes.TYPE_ARRAY && !RdbCodes.isValkey(version));
         if (!isSkippable || !options.skipUnsupported()) {
             throw new UnsupportedRdbTypeException(type, typeName, isSkippable, db, KeyText.of(key), source.position());
         }

@@ -50,6 +50,7 @@ final class RdbSource {
     private int limit;
     private int summedTo;
     private long crc;
+    private boolean isPortable = true;
 
     RdbSource(RdbInput input, RdbReadOptions options) {
         this.input = input;
@@ -201,6 +202,18 @@ final class RdbSource {
             }
             default -> throw corrupt("string begins with byte " + first);
         }
+    }
+
+    /** Reads a string that holds a listpack. */
+    Listpack listpack() throws IOException, BadEncodingException {
+        Listpack listpack = new Listpack(string());
+        isPortable &= listpack.isPortable();
+        return listpack;
+    }
+
+    /** Whether all listpacks so far were {@linkplain Listpack#isPortable portable}. */
+    boolean isPortable() {
+        return isPortable;
     }
 
     /** Reads the value of a string key and passes it to the sink, as a stream if it is long. */

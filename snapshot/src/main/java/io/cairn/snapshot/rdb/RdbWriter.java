@@ -77,7 +77,7 @@ public final class RdbWriter implements EntrySink {
     private final byte[] buffer;
     private final ByteBuffer view;
     private final @Nullable Lzf lzf;
-    private final StreamWriter streams = new StreamWriter(this);
+    private final StreamWriter streams;
     private byte[] compressed = new byte[0];
 
     private int at;
@@ -112,12 +112,13 @@ public final class RdbWriter implements EntrySink {
         this.buffer = new byte[options.bufferBytes()];
         this.view = ByteBuffer.wrap(buffer);
         this.lzf = options.compression() ? new Lzf() : null;
+        this.streams = new StreamWriter(this, options.dialect().backLength());
     }
 
     /** Writes the magic number, the version and the auxiliary fields. */
     public void header(RdbHeader header) throws IOException {
         byte[] beginning = BEGINNING.clone();
-        if (options.dialect() == RdbDialect.VALKEY_9) { // both magic numbers have the same length
+        if (options.dialect().isValkey()) { // both magic numbers have the same length
             System.arraycopy(VALKEY_MAGIC, 0, beginning, 0, VALKEY_MAGIC.length);
         }
         raw(beginning);
@@ -265,7 +266,7 @@ public final class RdbWriter implements EntrySink {
         if (count < 1) {
             throw new IllegalArgumentException("count=" + count);
         }
-        if (options.dialect() == RdbDialect.VALKEY_9) {
+        if (options.dialect().isValkey()) {
             key(db, key, expireAtMillis, RdbCodes.TYPE_VALKEY_HASH_2);
         } else {
             key(db, key, expireAtMillis, RdbCodes.TYPE_HASH_METADATA);
@@ -280,7 +281,7 @@ public final class RdbWriter implements EntrySink {
 
     @Override
     public void timedPair(byte[] field, byte[] value, long fieldExpireAtMillis) throws IOException {
-        if (timed && options.dialect() == RdbDialect.VALKEY_9) {
+        if (timed && options.dialect().isValkey()) {
             pair(field, value);
             longLittleEndian(fieldExpireAtMillis);
             return;
@@ -308,6 +309,11 @@ public final class RdbWriter implements EntrySink {
     /** The number of streams that were written without their idempotent producer state. */
     public long streamsWithoutProducerState() {
         return streams.withoutProducers();
+    }
+
+    /** The number of stream values of a length that the releases of Redis and Valkey encode differently. */
+    public long nonPortableValues() {
+        return streams.nonPortableValues();
     }
 
     @Override
@@ -361,7 +367,7 @@ public final class RdbWriter implements EntrySink {
     @Override
     public void arriving(String move, BitSet slots) throws IOException {
         requireClosed("slots");
-        if (options.dialect() != RdbDialect.VALKEY_9) {
+        if (!options.dialect().isValkey()) {
             aux(ARRIVING, move + ":" + SlotRanges.text(slots));
             return;
         }
@@ -488,7 +494,7 @@ public final class RdbWriter implements EntrySink {
 
     /** Whether the reader supports streams with nacked entries. */
     boolean writesNacked() {
-        return options.dialect() == RdbDialect.NEWEST;
+        return options.dialect() == RdbDialect.NEWEST || options.dialect() == RdbDialect.REDIS_8_8;
     }
 
     /** Writes an unsigned 64-bit number in the length encoding. */

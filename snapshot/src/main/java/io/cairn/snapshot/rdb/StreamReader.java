@@ -98,7 +98,7 @@ final class StreamReader {
             throw new BadEncodingException("stream node with an id of " + id.length + " bytes");
         }
         StreamId master = id(id);
-        Listpack listpack = new Listpack(source.string());
+        Listpack listpack = source.listpack();
         listpack.nextNumber(); // number of live entries
         listpack.nextNumber(); // number of deleted entries
         byte[][] fields = new byte[count(listpack.nextNumber(), listpack.left())][];

@@ -46,7 +46,7 @@ final class StreamWriter {
     private static final int DEFAULT_PRODUCER_SETTING = 100;
 
     private final RdbWriter out;
-    private final ListpackBuilder listpack = new ListpackBuilder();
+    private final ListpackBuilder listpack;
     private final List<StreamPart.Entry> node = new ArrayList<>();
     private int db;
     private byte[] key = {};
@@ -73,8 +73,13 @@ final class StreamWriter {
     private byte[] standIn = {}; // the name of the consumer that owns nacked entries in older types
     private final List<StreamId> standInClaims = new ArrayList<>();
 
-    StreamWriter(RdbWriter out) {
+    StreamWriter(RdbWriter out, BackLength backLength) {
         this.out = out;
+        this.listpack = new ListpackBuilder(backLength);
+    }
+
+    long nonPortableValues() {
+        return listpack.nonPortableEntries();
     }
 
     /** The number of streams that were written without their idempotent producer state. */

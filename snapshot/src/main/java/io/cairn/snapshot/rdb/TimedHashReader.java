@@ -58,7 +58,7 @@ final class TimedHashReader {
     }
 
     private boolean listpack(int db, byte[] key, long expireAtMillis) throws IOException, BadEncodingException {
-        Listpack blob = new Listpack(source.string());
+        Listpack blob = source.listpack();
         if (blob.count() % 3 != 0) {
             throw new BadEncodingException("number of elements is not a multiple of three: " + blob.count());
         }

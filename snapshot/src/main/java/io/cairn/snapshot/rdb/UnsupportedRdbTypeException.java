@@ -10,7 +10,6 @@ public final class UnsupportedRdbTypeException extends RdbException {
 
     private final int type;
     private final String typeName;
-    private final boolean isKnown;
 
     UnsupportedRdbTypeException(int type, String typeName, boolean isSkippable, int db, String key, long position) {
         super(
@@ -20,12 +19,6 @@ public final class UnsupportedRdbTypeException extends RdbException {
                 position);
         this.type = type;
         this.typeName = typeName;
-        this.isKnown = isSkippable;
-    }
-
-    /** Whether the value is an array or a module value, as opposed to an unknown type. */
-    public boolean isKnown() {
-        return isKnown;
     }
 
     /** The kind of value, which for a module value includes the name of its type. */

@@ -8,6 +8,7 @@ import io.cairn.snapshot.digest.KeyText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the value of one key in any encoding, and passes key and value to the sink. */
 final class ValueReader {
@@ -23,13 +24,15 @@ final class ValueReader {
     private final Duplicates duplicates = new Duplicates();
     private final StreamReader streams;
 
-    private final boolean valkey;
+    private final int version;
+    private final HashTemplates templates;
     private final TimedHashReader timed;
 
-    ValueReader(RdbSource source, EntrySink sink, boolean valkey) {
+    ValueReader(RdbSource source, EntrySink sink, int version, HashTemplates templates) {
         this.source = source;
         this.sink = sink;
-        this.valkey = valkey;
+        this.version = version;
+        this.templates = templates;
         this.timed = new TimedHashReader(source, sink, duplicates);
         this.streams = new StreamReader(source, sink, duplicates);
     }
@@ -54,18 +57,33 @@ final class ValueReader {
                     elements(ValueType.LIST, new Ziplist(source.string()), db, key, expireAtMillis);
                 case RdbCodes.TYPE_SET_INTSET ->
                     elements(ValueType.SET, new Intset(source.string()), db, key, expireAtMillis);
-                case RdbCodes.TYPE_SET_LISTPACK ->
-                    elements(ValueType.SET, new Listpack(source.string()), db, key, expireAtMillis);
+                case RdbCodes.TYPE_SET_LISTPACK -> elements(ValueType.SET, source.listpack(), db, key, expireAtMillis);
                 case RdbCodes.TYPE_ZSET_ZIPLIST -> scored(new Ziplist(source.string()), db, key, expireAtMillis);
-                case RdbCodes.TYPE_ZSET_LISTPACK -> scored(new Listpack(source.string()), db, key, expireAtMillis);
+                case RdbCodes.TYPE_ZSET_LISTPACK -> scored(source.listpack(), db, key, expireAtMillis);
                 case RdbCodes.TYPE_HASH_ZIPMAP -> pairs(new Zipmap(source.string()), db, key, expireAtMillis);
                 case RdbCodes.TYPE_HASH_ZIPLIST -> pairs(new Ziplist(source.string()), db, key, expireAtMillis);
-                case RdbCodes.TYPE_HASH_LISTPACK -> pairs(new Listpack(source.string()), db, key, expireAtMillis);
+                case RdbCodes.TYPE_HASH_LISTPACK -> pairs(source.listpack(), db, key, expireAtMillis);
                 case RdbCodes.TYPE_HASH_METADATA_PRE_GA,
                         RdbCodes.TYPE_HASH_LISTPACK_EX_PRE_GA,
                         RdbCodes.TYPE_HASH_METADATA,
                         RdbCodes.TYPE_HASH_LISTPACK_EX ->
-                    valkey ? timed.readValkey(db, key, expireAtMillis) : timed.read(type, db, key, expireAtMillis);
+                    RdbCodes.isValkey(version)
+                            ? timed.readValkey(db, key, expireAtMillis)
+                            : timed.read(type, db, key, expireAtMillis);
+                case RdbCodes.TYPE_HASH_TEMPLATE_LISTPACK -> {
+                    Elements names = templates.readNames();
+                    Listpack values = source.listpack();
+                    values.nextNumber(); // the template's ID on the writing server
+                    yield templateHash(names, values, db, key, expireAtMillis);
+                }
+                case RdbCodes.TYPE_HASH_TEMPLATE_LISTPACK_REF -> {
+                    Listpack values = source.listpack();
+                    yield templateHash(templates.names(values.nextNumber()), values, db, key, expireAtMillis);
+                }
+                case RdbCodes.TYPE_HASH_TEMPLATE_ARRAY ->
+                    templateHash(templates.readNames(), null, db, key, expireAtMillis);
+                case RdbCodes.TYPE_HASH_TEMPLATE_ARRAY_REF ->
+                    templateHash(templates.names(source.length()), null, db, key, expireAtMillis);
                 case RdbCodes.TYPE_STREAM,
                         RdbCodes.TYPE_STREAM_2,
                         RdbCodes.TYPE_STREAM_3,
@@ -77,7 +95,7 @@ final class ValueReader {
                 default -> throw new IllegalArgumentException("type=" + type);
             };
         } catch (BadEncodingException e) {
-            throw source.corrupt(e.what() + " type=" + RdbCodes.typeName(type) + " key=" + KeyText.of(key));
+            throw source.corrupt(e.what() + " type=" + RdbCodes.typeName(type, version) + " key=" + KeyText.of(key));
         }
     }
 
@@ -135,6 +153,25 @@ final class ValueReader {
             byte[] field = source.string();
             checkNew(field);
             sink.pair(field, source.string());
+        }
+        sink.end();
+        return true;
+    }
+
+    /** Reads a hash with a template. Without a listpack of values, they follow in the stream. */
+    private boolean templateHash(Elements names, @Nullable Listpack values, int db, byte[] key, long expireAtMillis)
+            throws IOException, BadEncodingException {
+        if (names.count() == 0) {
+            throw new BadEncodingException("hash template without fields");
+        }
+        if (values != null && values.left() != names.count()) {
+            throw new BadEncodingException(values.left() + " values for " + names.count() + " fields");
+        }
+        sink.begin(db, key, expireAtMillis, ValueType.HASH, names.count());
+        for (int i = 0; i < names.count(); i++) {
+            byte[] field = names.next();
+            checkNew(field);
+            sink.pair(field, values == null ? source.string() : values.next());
         }
         sink.end();
         return true;
@@ -214,7 +251,7 @@ final class ValueReader {
         }
         long container = source.length();
         if (container == RdbCodes.QUICKLIST_PACKED) {
-            return new Listpack(source.string());
+            return source.listpack();
         }
         if (container == RdbCodes.QUICKLIST_PLAIN) {
             return new SingleElement(source.string());

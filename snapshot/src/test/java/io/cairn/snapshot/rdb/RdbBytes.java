@@ -87,7 +87,7 @@ final class RdbBytes {
 
     /** The stream with its end and checksum, which versions below 5 have none of. */
     byte[] end() {
-        boolean hasChecksum = Integer.parseInt(Dump.text(out.toByteArray()).substring(5, 9)) >= 5;
+        boolean hasChecksum = Integer.parseInt(Dump.text(out.toByteArray()).substring(6, 9)) >= 5;
         raw(0xFF);
         return hasChecksum
                 ? little(8, Crc64.update(0, out.toByteArray(), 0, out.size())).done()

@@ -105,12 +105,12 @@ class RdbCorruptionTest {
             lies.put(
                     "decompressed " + length,
                     () -> rdb(12).raw(0, 0, 0xC3, 2).raw(lie.get().done()));
-            for (int type = 0; type <= 20; type++) {
+            for (int type = 0; type <= 32; type = type == 20 ? 29 : type + 1) {
                 int t = type;
-                if (RdbCodes.isSupportedType(t)) {
+                if (RdbCodes.isSupportedType(t, 15)) {
                     lies.put(
                             "type " + type + " of " + length,
-                            () -> rdb(12).key(t, "k").raw(lie.get().done()));
+                            () -> rdb(15).key(t, "k").raw(lie.get().done()));
                 }
             }
             lies.put(
@@ -141,7 +141,7 @@ class RdbCorruptionTest {
         });
         byte[] written = RoundTripTest.write(dump, RdbWriteOptions.FILE);
         assertTrue(written.length > 500 && written.length < 5000, "length " + written.length);
-        return List.of(written, allEncodings());
+        return List.of(written, allEncodings(), NewerVersionsTest.templates(15));
     }
 
     /** Small streams that have every encoding between them. */
@@ -150,7 +150,8 @@ class RdbCorruptionTest {
                 OldEncodings.stream("zipmaps of version 3"),
                 OldEncodings.stream("intsets and text scores of version 5"),
                 OldEncodings.stream("numbers, lengths and compressed strings of version 9"),
-                allEncodings());
+                allEncodings(),
+                NewerVersionsTest.templates(15));
     }
 
     private static byte[] allEncodings() {

@@ -178,12 +178,12 @@ class RdbReaderTest {
     }
 
     @Test
-    void refusesNewerAndForeignVersions() {
-        for (String magic : List.of("REDIS0015", "REDIS9999", "VALKEY079", "VALKEY081")) {
+    void refusesVersionsThatContradictTheirHeader() {
+        for (String magic : List.of("REDIS0080", "REDIS9999", "VALKEY079")) {
             UnsupportedRdbVersionException e = assertThrows(
                     UnsupportedRdbVersionException.class,
                     () -> read(bytes().ascii(magic).done()));
-            assertTrue(e.toString().contains("newest=14"), e.toString());
+            assertTrue(e.toString().contains("Redis uses versions below 80"), e.toString());
         }
         for (String magic : List.of("REDIS0000", "REDIS-001", "REDIS00 9", "redis0009", "VALKEYabc", "$12345678")) {
             corrupt(bytes().ascii(magic).done());

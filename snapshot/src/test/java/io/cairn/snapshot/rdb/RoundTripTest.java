@@ -90,7 +90,7 @@ class RoundTripTest {
         writer.string(0, new byte[] {1}, -1, new byte[] {2});
         writer.finish();
         boolean hasOpcode = HexFormat.of().formatHex(bytes.toByteArray()).contains("f3016d02409f409f40c8412c");
-        assertEquals(dialect == RdbDialect.VALKEY_9, hasOpcode);
+        assertEquals(dialect.isValkey(), hasOpcode);
         Dump read = read(bytes.toByteArray(), RdbReadOptions.DEFAULT);
         assertEquals(Map.of("m", slots), read.arriving());
         assertEquals(1, read.entries().size());

@@ -185,9 +185,9 @@ public final class Directives {
             .doc("Name of the RDB file that SAVE and BGSAVE write in dir.");
     public static final Directive DUMP_FORMAT = WAL_AND_DURABILITY
             .directive(Kind.CHOICE, "dump-format", "redis")
-            .choices("redis", "valkey")
+            .choices("redis", "redis-8.8", "valkey", "valkey-9.0")
             .doc(
-                    "Whether the RDB files of SAVE, BGSAVE and redis-cli --rdb are written for Redis or for Valkey 9. The two formats differ for hash fields with a TTL.");
+                    "The server for which SAVE, BGSAVE and redis-cli --rdb write RDB files. The formats differ for hash fields with a TTL, and for stream values of three particular lengths. Use valkey for Valkey 9.1 and later, and redis-8.8 for Redis 8.8 and 8.10; the latter also applies to the full resyncs of all Redis 8 replicas.");
     public static final Directive RDB_SEARCH_INDEXES = WAL_AND_DURABILITY
             .directive(Kind.YES_NO, "rdb-search-indexes", "no")
             .doc(

@@ -266,7 +266,8 @@ final class Redis88IT {
         createArrays();
         String reply = copy(peer, cairn, "array").toString();
         assertEquals(
-                "-ERR Bad data format: the value for key array is of a type that Cairn does not support: array", reply);
+                "-ERR Bad data format: the value for key array is of a type that Cairn does not support: array (RDB type 28)",
+                reply);
         assertEquals(0L, run(cairn, "DBSIZE"));
     }
 

@@ -108,6 +108,13 @@ public final class DumpFile implements SnapshotSource {
                     checkpoint.drain(db, writer);
                 }
             }
+            if (writer.nonPortableValues() > 0) {
+                LOG.warn(
+                        "the dump file has stream values that Redis and Valkey read only if dump-format matches their"
+                                + " release values={} dump-format={}",
+                        writer.nonPortableValues(),
+                        configuration.text(Directives.DUMP_FORMAT));
+            }
             if (writer.streamsWithoutProducerState() > 0) {
                 LOG.warn(
                         "the dump file omits idempotent producer state (dump-format is valkey) streams={}",
@@ -136,7 +143,12 @@ public final class DumpFile implements SnapshotSource {
 
     /** Returns the configured RDB dialect for snapshots that are stored as files. */
     public static RdbDialect dialect(Configuration configuration) {
-        return configuration.text(Directives.DUMP_FORMAT).equals("valkey") ? RdbDialect.VALKEY_9 : RdbDialect.NEWEST;
+        return switch (configuration.text(Directives.DUMP_FORMAT)) {
+            case "redis-8.8" -> RdbDialect.REDIS_8_8;
+            case "valkey" -> RdbDialect.VALKEY_9_1;
+            case "valkey-9.0" -> RdbDialect.VALKEY_9;
+            default -> RdbDialect.NEWEST;
+        };
     }
 
     /** Aborts the save in progress, if any. */

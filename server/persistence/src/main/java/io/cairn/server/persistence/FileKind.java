@@ -41,6 +41,7 @@ record FileKind(Form form, int start, Charset charset) {
 
     static final String GZIP = "gzip";
     private static final String TAR = "tar";
+    private static final String VALKEY_STREAM = "vcs";
     private static final int TAR_MAGIC_POSITION = 257;
     private static final int MAGIC_BYTES = 6;
     private static final Map<String, String> PACKED = Map.of(
@@ -55,7 +56,9 @@ record FileKind(Form form, int start, Charset charset) {
             "BZh",
             "bzip2",
             "\4\"M\u0018",
-            "lz4");
+            "lz4",
+            "VCS\1",
+            VALKEY_STREAM);
 
     /**
      * @throws IOException if the format is not supported; the message shows how the file begins
@@ -127,9 +130,11 @@ record FileKind(Form form, int start, Charset charset) {
 
     /** The predicate of a message about a file in such a format. */
     static String unpackingAdvice(String packing) {
-        return packing.equals(TAR)
-                ? "is a tar archive: unpack it first"
-                : "is compressed with " + packing + ": decompress it first";
+        return switch (packing) {
+            case TAR -> "is a tar archive: unpack it first";
+            case VALKEY_STREAM -> "is compressed as a whole by Valkey: save it again with rdbcompression yes";
+            default -> "is compressed with " + packing + ": decompress it first";
+        };
     }
 
     /** Returns the start of the first line that is neither empty nor a comment, or the end of the text. */

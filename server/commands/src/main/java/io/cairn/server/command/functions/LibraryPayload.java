@@ -19,7 +19,6 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * The payload of FUNCTION DUMP and FUNCTION RESTORE.
@@ -33,8 +32,9 @@ import java.util.Locale;
 final class LibraryPayload {
     private static final int WRITTEN_VERSION = 10;
 
-    private static final int VALKEY_VERSION = 80;
-    private static final int FIRST_VERSION_READ = 5;
+    /** Libraries are encoded alike in all versions. */
+    private static final String HEADER = "REDIS0010";
+
     private static final int FOOTER_BYTES = 10;
     private static final int CRC_BYTES = 8;
     private static final int LIBRARY = 0xF5;
@@ -62,12 +62,10 @@ final class LibraryPayload {
     }
 
     static List<FunctionLibrary> read(byte[] payload) {
-        int version = version(payload);
+        checkFooter(payload);
         int bytes = payload.length - FOOTER_BYTES;
-        String magic = String.format(
-                Locale.ROOT, "REDIS%04d", Math.max(Math.min(version, RdbReader.NEWEST_VERSION), FIRST_VERSION_READ));
-        ByteBuffer stream = ByteBuffer.allocate(magic.length() + bytes + 1 + CRC_BYTES)
-                .put(magic.getBytes(StandardCharsets.US_ASCII))
+        ByteBuffer stream = ByteBuffer.allocate(HEADER.length() + bytes + 1 + CRC_BYTES)
+                .put(HEADER.getBytes(StandardCharsets.US_ASCII))
                 .put(payload, 0, bytes)
                 .put((byte) 0xFF)
                 .putLong(0);
@@ -90,14 +88,13 @@ final class LibraryPayload {
         }
     }
 
-    private static int version(byte[] payload) {
+    private static void checkFooter(byte[] payload) {
         if (payload.length >= FOOTER_BYTES) {
             ByteBuffer footer = ByteBuffer.wrap(payload).order(ByteOrder.LITTLE_ENDIAN);
             int version = footer.getShort(payload.length - FOOTER_BYTES) & 0xFFFF;
             long stated = footer.getLong(payload.length - CRC_BYTES);
-            boolean known = version <= RdbReader.NEWEST_VERSION || version == VALKEY_VERSION;
-            if (known && stated == Crc64.update(0, payload, 0, payload.length - CRC_BYTES)) {
-                return version;
+            if (version <= RdbReader.MAX_VERSION && stated == Crc64.update(0, payload, 0, payload.length - CRC_BYTES)) {
+                return;
             }
         }
         throw new CommandException("ERR DUMP payload version or checksum are wrong");

@@ -19,40 +19,30 @@ import io.cairn.server.command.Expiry;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
 import io.cairn.snapshot.rdb.Crc64;
-import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbException;
 import io.cairn.snapshot.rdb.RdbInput;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbReader;
+import io.cairn.snapshot.rdb.UnsupportedRdbContentException;
 import io.cairn.snapshot.rdb.UnsupportedRdbTypeException;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
 /**
  * DUMP and RESTORE: a single value in the RDB encoding.
  *
- * <p>The RDB codec only handles complete streams, so a {@link Payload} is read as a stream that contains one key with
- * an empty name.
- *
  * <p><i>Immutable.</i>
  */
 final class Dumps {
     private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] ABSTTL = "ABSTTL".getBytes(StandardCharsets.US_ASCII);
-
-    private static final int VALKEY_VERSION = 80;
 
     /** The newest RDB version and value type that Redis 7.0, and therefore every supported replica, reads. */
     private static final short PORTABLE_VERSION = 10;
@@ -163,7 +153,9 @@ final class Dumps {
         if (ttl != 0 && dueMillis < 0) {
             throw Expiry.invalid("restore");
         }
-        byte[] row = value(call, payload);
+        RdbReader reader =
+                new RdbReader(RdbInput.from(ByteBuffer.wrap(payload, 0, payload.length - FOOTER_BYTES)), READING);
+        byte[] row = value(call, reader, payload);
         if (ValueType.modules().contains(MetaRow.type(row))) {
             call.requireCapacity(DataTypes.of(row).bytes(row));
         }
@@ -186,7 +178,9 @@ final class Dumps {
             propagateTimed(call, row, dueMillis);
         } else {
             byte[][] effect = call.args().clone();
-            effect[3] = batch.mode().isStreaming() ? payload : portable(call, payload, row);
+            effect[3] = batch.mode().isStreaming()
+                    ? payload
+                    : reader.hasOnlyPortableListpacks() ? portable(call, payload, row) : encode(call, row);
             call.propagate(ttl != 0 && !options.absolute() ? withAbsoluteTime(effect, dueMillis) : effect);
         }
         return Reply.OK;
@@ -259,44 +253,30 @@ final class Dumps {
             return false;
         }
         ByteBuffer footer = ByteBuffer.wrap(payload).order(ByteOrder.LITTLE_ENDIAN);
-        int version = footer.getShort(payload.length - FOOTER_BYTES) & 0xFFFF;
         long stated = footer.getLong(payload.length - CRC_BYTES);
-        boolean known = version <= RdbReader.NEWEST_VERSION || version == VALKEY_VERSION;
-        return known && (stated == 0 || stated == Crc64.update(0, payload, 0, payload.length - CRC_BYTES));
+        return version(payload) <= RdbReader.MAX_VERSION
+                && (stated == 0 || stated == Crc64.update(0, payload, 0, payload.length - CRC_BYTES));
+    }
+
+    private static int version(byte[] payload) {
+        return ByteBuffer.wrap(payload).order(ByteOrder.LITTLE_ENDIAN).getShort(payload.length - FOOTER_BYTES) & 0xFFFF;
     }
 
     /** The meta row of the value in a payload, built in the batch. */
-    private static byte[] value(Call call, byte[] payload) {
-        int version = (payload[payload.length - FOOTER_BYTES + 1] & 0xFF) << 8
-                | (payload[payload.length - FOOTER_BYTES] & 0xFF);
-        String magic = version == VALKEY_VERSION
-                ? "VALKEY0" + version
-                : String.format(Locale.ROOT, "REDIS%04d", Math.max(version, 5));
-        byte[] header = magic.getBytes(StandardCharsets.US_ASCII);
-        int valueBytes = payload.length - FOOTER_BYTES - 1;
-        byte[] head = ByteBuffer.allocate(header.length + 2)
-                .put(header)
-                .put(payload[0])
-                .array(); // and an empty name
-        byte[] tail = ByteBuffer.allocate(1 + CRC_BYTES).put((byte) 0xFF).array();
-        long length = (long) head.length + valueBytes + tail.length;
-        InputStream stream = new SequenceInputStream(Collections.enumeration(List.of(
-                new ByteArrayInputStream(head),
-                new ByteArrayInputStream(payload, 1, valueBytes),
-                new ByteArrayInputStream(tail))));
-        RdbReader reader = new RdbReader(RdbInput.from(stream), READING);
-        try (ValueBuilder builder = new ValueBuilder(call.batch(), valueBytes)) {
-            boolean whole = reader.read(builder, RdbEvents.NONE) == length;
+    private static byte[] value(Call call, RdbReader reader, byte[] payload) {
+        int length = payload.length - FOOTER_BYTES;
+        try (ValueBuilder builder = new ValueBuilder(call.batch(), length - 1)) {
+            boolean whole = reader.readValue(version(payload), builder) == length;
             byte[] row = builder.row();
-            if (!whole || row == null || reader.keys() != 1) {
+            if (!whole || row == null) {
                 throw badFormat();
             }
             return row;
         } catch (UnsupportedRdbTypeException e) {
-            throw e.isKnown()
-                    ? new CommandException("ERR Bad data format: the value for key " + call.text(1)
-                            + " is of a type that Cairn does not support: " + e.typeName())
-                    : badFormat();
+            throw new CommandException("ERR Bad data format: the value for key " + call.text(1)
+                    + " is of a type that Cairn does not support: " + e.typeName() + " (RDB type " + e.type() + ")");
+        } catch (UnsupportedRdbContentException e) {
+            throw new CommandException("ERR Bad data format: " + e.getMessage());
         } catch (RdbException e) {
             throw badFormat();
         } catch (IOException e) {

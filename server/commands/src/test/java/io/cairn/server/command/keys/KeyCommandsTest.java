@@ -352,7 +352,9 @@ class KeyCommandsTest extends CommandScript {
                 .putShort((short) 9)
                 .array();
         ByteBuffer.wrap(noValue).order(ByteOrder.LITTLE_ENDIAN).putLong(4, Crc64.update(0, noValue, 0, 4));
-        assertEquals("-ERR Bad data format", restore(noValue, "x", "0"));
+        assertEquals(
+                "-ERR Bad data format: the value for key x is of a type that Cairn does not support: unknown (RDB type 99)",
+                restore(noValue, "x", "0"));
         assertEquals(0L, call("EXISTS x"));
     }
 
