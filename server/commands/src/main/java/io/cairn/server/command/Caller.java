@@ -1,5 +1,7 @@
 package io.cairn.server.command;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The view of the calling client that data commands have. Connection commands use the session itself.
  *
@@ -19,6 +21,11 @@ public interface Caller {
         return false;
     }
 
+    /** The fieldsets of HIMPORT, or null if the caller keeps no state between commands. */
+    default @Nullable Fieldsets fieldsets() {
+        return null;
+    }
+
     /** Whether a call may read keys that it does not name: SORT with BY or GET. */
     default boolean readsAllKeys(String command, byte[][] args) {
         return true;
@@ -36,5 +43,5 @@ public interface Caller {
     long rememberCursor(int db, byte[] lastKey, long from);
 
     /** The key saved by {@link #rememberCursor}, or null if the cursor is unknown, in which case the scan restarts. */
-    byte @org.jspecify.annotations.Nullable [] recallCursor(int db, long cursor);
+    byte @Nullable [] recallCursor(int db, long cursor);
 }

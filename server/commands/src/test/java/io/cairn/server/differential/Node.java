@@ -18,6 +18,7 @@ import io.cairn.server.command.Call;
 import io.cairn.server.command.Caller;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
+import io.cairn.server.command.Fieldsets;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
 import io.cairn.wal.SyncPolicy;
@@ -56,7 +57,7 @@ public final class Node implements Subject {
     private final Random random;
     private final Keyspace keyspace;
     private final CommittableBatch batch;
-    private final Cursors cursors = new Cursors();
+    private final Client client = new Client();
     private final EngineContext context;
     private final Wal wal;
     private final boolean ownsKeyspace;
@@ -204,7 +205,7 @@ public final class Node implements Subject {
         CommittableBatch.Mark mark = batch.mark();
         batch.beginUnit(command.is(Flag.WRITE));
         try {
-            Call call = new Call(batch, db, args, cursors);
+            Call call = new Call(batch, db, args, client);
             Reply reply = handle(command, call);
             call.finish();
             return reply;
@@ -314,8 +315,14 @@ public final class Node implements Subject {
         }
     }
 
-    private static final class Cursors implements Caller {
+    private static final class Client implements Caller {
         private final Map<Long, byte[]> keys = new HashMap<>();
+        private final Fieldsets fieldsets = new Fieldsets();
+
+        @Override
+        public Fieldsets fieldsets() {
+            return fieldsets;
+        }
 
         @Override
         public int protocol() {

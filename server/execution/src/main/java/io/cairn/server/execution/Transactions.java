@@ -204,6 +204,7 @@ public final class Transactions {
             throw new CommandException("ERR EXEC without MULTI");
         }
         Account account = session.account();
+        session.fieldsets().beginAttempt();
         try {
             return outcome(CommittableBatch.of(call.batch()), session);
         } catch (RuntimeException e) { // the transaction is rolled back and may be retried
@@ -321,6 +322,7 @@ public final class Transactions {
     /** Ends the session's transaction, whatever the outcome of EXEC. */
     void end(Session session) {
         session.transaction().close();
+        session.fieldsets().endTransaction();
         session.watched().clear();
     }
 }

@@ -7,6 +7,7 @@ import io.cairn.server.acl.Rights;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Caller;
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.command.Fieldsets;
 import io.cairn.server.command.Reply;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
@@ -61,6 +62,7 @@ public final class Session implements Caller {
     private final Dependency dependency = new Dependency();
     private final Subscriptions subscriptions = new Subscriptions();
     private final SlotMode slots = new SlotMode();
+    private final Fieldsets fieldsets = new Fieldsets();
 
     private volatile Kind kind = Kind.NORMAL;
     private volatile String name = "";
@@ -84,6 +86,7 @@ public final class Session implements Caller {
     private Replies replies = Replies.ON;
     private volatile @Nullable Deferral deferral;
     private int scriptProtocol;
+    private @Nullable Fieldsets scriptFieldsets;
     private boolean offsetIsOld;
     private long writtenUpTo;
     private long receivedBytes;
@@ -354,6 +357,21 @@ public final class Session implements Caller {
     /** Sets the RESP version for the commands of the client's running script; 0 if no script is running. */
     public void scriptProtocol(int version) {
         scriptProtocol = version;
+        if (version == 0) {
+            scriptFieldsets = null;
+        }
+    }
+
+    /** As in Redis, each run of a script has its own fieldsets. */
+    @Override
+    public Fieldsets fieldsets() {
+        if (!isScript()) {
+            return fieldsets;
+        }
+        if (scriptFieldsets == null) {
+            scriptFieldsets = new Fieldsets();
+        }
+        return scriptFieldsets;
     }
 
     @Override
@@ -559,7 +577,7 @@ public final class Session implements Caller {
         return Math.min(writtenUpTo, end); // a larger position belongs to a discarded history
     }
 
-    /** Heap used by the client's names, queued commands, watched and tracked keys, subscriptions and blocking state. */
+    /** Heap used by the client's names, fieldsets, queued commands, watched and tracked keys, subscriptions and blocking state. */
     public long heapBytes() {
         Deferral promised = deferral;
         Tracking cache = tracking;
@@ -567,6 +585,7 @@ public final class Session implements Caller {
                 + transaction.heapBytes()
                 + (cache == null ? 0 : cache.heapBytes())
                 + watched.heapBytes()
+                + fieldsets.heapBytes()
                 + subscriptions.heapBytes()
                 + (promised == null ? 0 : promised.heapBytes());
     }
@@ -591,6 +610,7 @@ public final class Session implements Caller {
     public void reset(Account defaultUser) {
         transaction.close();
         watched.clear();
+        fieldsets.clear();
         slots.reset();
         db = 0;
         protocol = 2;

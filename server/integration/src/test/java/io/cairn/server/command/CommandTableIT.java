@@ -44,6 +44,9 @@ final class CommandTableIT {
     private static final Set<String> OF_REDIS_8_8 =
             Set.of("increx", "xnack", "zinter", "zinterstore", "zunion", "zunionstore");
 
+    /** The commands that Redis 8.10 added, which is newer than all peers. */
+    private static final String OF_REDIS_8_10 = "b?lmovem|sunioncard|sdiffcard|himport.*";
+
     /** What newer servers document and this one does not have. */
     private static final Set<String> MISSING = Set.of();
 
@@ -61,6 +64,7 @@ final class CommandTableIT {
         List.of("psubscribe", "ssubscribe", "subscribe").forEach(name -> theirs.put(name, newest.get(name)));
         Map<String, String> mine = ours();
         mine.keySet().removeIf(name -> !Modules.of(name).isEmpty()); // the peers lack these modules
+        mine.keySet().removeIf(name -> name.matches(OF_REDIS_8_10));
         mine.remove("rename-asking"); // Cairn nodes send it each other
         mine.keySet()
                 .removeIf(name -> name.equals("backup")
@@ -318,7 +322,8 @@ final class CommandTableIT {
         List<String> texts = new ArrayList<>();
         for (Object argument : items(arguments)) {
             Map<String, Object> fields = fields(argument);
-            if (isExtended && String.valueOf(fields.get("$since")).matches("\\$[89]\\..*")) {
+            String since = String.valueOf(fields.get("$since"));
+            if (since.equals("$8.10.0") || (isExtended && since.matches("\\$[89]\\..*"))) {
                 continue;
             }
             fields.remove("$display_text"); // optional, and not sent here

@@ -29,6 +29,9 @@ final class DeclarationsIT {
                 if (command.name().equals("delifeq")) {
                     continue; // a command of Valkey
                 }
+                if (CommandText.of(command).since().equals("8.10.0")) {
+                    continue; // newer than all peers
+                }
                 Peer peer = CommandText.of(command).since().equals("8.8.0") ? newer : reference;
                 List<?> infos = list(peer.call("COMMAND", "INFO", command.name()));
                 Map<String, Object> docs =

@@ -110,6 +110,7 @@ final class ExpiredDataIT {
     void everyWriteCommandHasTheSameEffectOnAReplicaAndInRecovery(long seed) throws IOException {
         Random random = new Random(seed);
         WriteSamples samples = new WriteSamples(random);
+        call("HIMPORT", "PREPARE", "samples", "w1", "w2");
         List<Command> commands = primary.commands().stream()
                 .filter(command -> command.is(Flag.WRITE) || command.name().equals("pfcount"))
                 .filter(command -> !SPECIAL.contains(command.name()))

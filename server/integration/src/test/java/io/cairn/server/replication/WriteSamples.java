@@ -28,13 +28,16 @@ final class WriteSamples {
             + " return redis.call(unpack(args)) end)";
 
     private static final int DRAWS = 40_000;
-    private static final Set<String> CONTAINERS = Set.of("xgroup", "function");
+    private static final Set<String> CONTAINERS = Set.of("xgroup", "function", "himport");
 
     /** What the generators of the families lack, or rarely make succeed. Each KEY is a random key. */
     private static final String TEMPLATES = """
             blpop KEY KEY 0.001
             brpop KEY KEY 0.001
             blmove KEY KEY left right 0.001
+            lmovem KEY KEY left left count 3 obo
+            blmovem KEY KEY right left 0.001 exactly 2 bulk
+            himport set KEY samples 1 2
             brpoplpush KEY KEY 0.001
             blmpop 0.001 2 KEY KEY right count 2
             bzpopmin KEY KEY 0.001

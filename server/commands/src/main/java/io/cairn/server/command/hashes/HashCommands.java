@@ -30,6 +30,7 @@ public final class HashCommands {
     public static List<Command> commands() {
         List<Command> all = new ArrayList<>(FieldExpiry.commands());
         all.addAll(FieldValues.commands());
+        all.add(HashImport.command());
         all.addAll(List.of(
                 change("hset", -4, HashWrites::hset, UPDATE)
                         .elements(ElementSpec.every(2, 2))

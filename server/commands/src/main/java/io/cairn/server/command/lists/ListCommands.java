@@ -18,6 +18,7 @@ public final class ListCommands {
         commands.addAll(ListEnds.commands());
         commands.addAll(ListItems.commands());
         commands.addAll(BlockingLists.commands());
+        commands.addAll(MultiMove.commands());
         return commands;
     }
 }

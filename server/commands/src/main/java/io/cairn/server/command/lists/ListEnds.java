@@ -77,7 +77,7 @@ final class ListEnds {
         return Reply.integer(size);
     }
 
-    private static String pushed(boolean atHead) {
+    static String pushed(boolean atHead) {
         return atHead ? "lpush" : "rpush";
     }
 

@@ -53,6 +53,30 @@ final class SetAlgebra {
     }
 
     static Reply sintercard(Call call) {
+        return count(call, false, (rows, found) -> intersect(call.batch(), rows, found));
+    }
+
+    /** APPROX permits an estimate, but the count is always exact. */
+    static Reply sunioncard(Call call) {
+        return count(call, true, (rows, found) -> unite(call, existing(rows), found));
+    }
+
+    static Reply sdiffcard(Call call) {
+        return count(call, false, (rows, found) -> {
+            byte[] first = rows.get(0);
+            if (first != null) {
+                subtractByProbing(call.batch(), first, existing(rows.subList(1, rows.size())), found);
+            }
+        });
+    }
+
+    /** Passes each member of a result to {@code found} until it returns false. */
+    @FunctionalInterface
+    private interface Operation {
+        void run(List<byte @Nullable []> rows, Predicate<byte[]> found);
+    }
+
+    private static Reply count(Call call, boolean allowsApprox, Operation operation) {
         long keys = Numbers.parseLongOr(call.arg(1), 0);
         if (keys < 1) {
             throw new CommandException("ERR numkeys should be greater than 0");
@@ -62,18 +86,21 @@ final class SetAlgebra {
         }
         int options = (int) keys + 2;
         long limit = 0;
-        for (int at = options; at < call.count(); at += 2) {
+        for (int at = options; at < call.count(); at++) {
+            if (allowsApprox && call.is(at, "approx")) {
+                continue;
+            }
             if (!call.is(at, "limit") || at + 1 == call.count()) {
                 throw CommandException.syntax();
             }
-            limit = Numbers.parseLongOr(call.arg(at + 1), -1);
+            limit = Numbers.parseLongOr(call.arg(++at), -1);
             if (limit < 0) {
                 throw new CommandException("ERR LIMIT can't be negative");
             }
         }
         long max = limit == 0 ? Long.MAX_VALUE : limit;
         long[] count = new long[1];
-        intersect(call.batch(), rows(call, 2, options, false), member -> ++count[0] < max);
+        operation.run(rows(call, 2, options, false), member -> ++count[0] < max);
         return Reply.integer(count[0]);
     }
 
@@ -130,11 +157,15 @@ final class SetAlgebra {
     }
 
     private static MemberSet intersection(CommandBatch batch, List<byte @Nullable []> rows, MemberSet found) {
-        intersect(batch, rows, member -> {
-            found.addNew(member);
-            return true;
-        });
+        intersect(batch, rows, addingTo(found));
         return found;
+    }
+
+    private static Predicate<byte[]> addingTo(MemberSet members) {
+        return member -> {
+            members.addNew(member);
+            return true;
+        };
     }
 
     /**
@@ -211,19 +242,55 @@ final class SetAlgebra {
         }
     }
 
-    private static MemberSet union(CommandBatch batch, List<byte @Nullable []> rows, MemberSet members) {
+    private static List<byte[]> existing(List<byte @Nullable []> rows) {
         List<byte[]> sets = new ArrayList<>(rows.size());
         for (byte[] row : rows) {
             if (row != null) {
                 sets.add(row);
             }
         }
-        if (sets.size() <= UnionCursor.MAX_SETS && sets.stream().anyMatch(MetaRow::inRows)) {
-            try (UnionCursor all = new UnionCursor(batch, sets)) {
-                while (all.next()) {
-                    members.addNew(all.member());
+        return sets;
+    }
+
+    private static boolean isWorthMerging(List<byte[]> sets) {
+        return sets.size() <= UnionCursor.MAX_SETS && sets.stream().anyMatch(MetaRow::inRows);
+    }
+
+    private static void merge(CommandBatch batch, List<byte[]> sets, Predicate<byte[]> found) {
+        try (UnionCursor all = new UnionCursor(batch, sets)) {
+            while (all.next()) {
+                if (!found.test(all.member())) {
+                    return;
                 }
             }
+        }
+    }
+
+    /** Passes each member of the union to {@code found} until it returns false. */
+    private static void unite(Call call, List<byte[]> sets, Predicate<byte[]> found) {
+        if (isWorthMerging(sets)) {
+            merge(call.batch(), sets, found);
+            return;
+        }
+        MemberSet seen = newResult(call);
+        for (byte[] set : sets) {
+            try (ElementCursor cursor = Sets.cursor(call.batch(), set)) {
+                while (cursor.next()) {
+                    byte[] member = cursor.element().member();
+                    int before = seen.size();
+                    seen.add(member);
+                    if (seen.size() > before && !found.test(member)) {
+                        return;
+                    }
+                }
+            }
+        }
+    }
+
+    private static MemberSet union(CommandBatch batch, List<byte @Nullable []> rows, MemberSet members) {
+        List<byte[]> sets = existing(rows);
+        if (isWorthMerging(sets)) {
+            merge(batch, sets, addingTo(members));
         } else {
             sets.forEach(set -> addAll(batch, set, members));
         }
@@ -250,7 +317,7 @@ final class SetAlgebra {
         }
         // Probing stops at the first match, so it is estimated at half the cost. The first set counts on both sides.
         if (Sets.count(first) * (others.size() + 1) / 2 <= allMembers) {
-            subtractByProbing(batch, first, others, members);
+            subtractByProbing(batch, first, others, addingTo(members));
         } else {
             addAll(batch, first, members);
             for (byte[] other : others) {
@@ -260,14 +327,15 @@ final class SetAlgebra {
         return members;
     }
 
-    private static void subtractByProbing(CommandBatch batch, byte[] first, List<byte[]> others, MemberSet members) {
+    private static void subtractByProbing(
+            CommandBatch batch, byte[] first, List<byte[]> others, Predicate<byte[]> found) {
         others.sort(Comparator.comparingLong(Sets::count).reversed());
         try (ElementCursor cursor = Sets.cursor(batch, first);
                 Probes probes = new Probes(batch, first, others)) {
             while (cursor.next()) {
                 Element element = cursor.element();
-                if (!probes.anyHas(element)) {
-                    members.addNew(element.member());
+                if (!probes.anyHas(element) && !found.test(element.member())) {
+                    return;
                 }
             }
         }

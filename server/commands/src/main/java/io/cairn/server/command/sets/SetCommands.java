@@ -76,10 +76,9 @@ public final class SetCommands {
                         .keys(KeySpec.one(1, RO, ACCESS))
                         .build(),
                 algebra("sinter", SetAlgebra::sinter).build(),
-                set("sintercard", -3, SetAlgebra::sintercard)
-                        .flags(READONLY, MOVABLEKEYS)
-                        .keys(KeySpec.count(1, RO, ACCESS))
-                        .build(),
+                cardinality("sintercard", SetAlgebra::sintercard).build(),
+                cardinality("sunioncard", SetAlgebra::sunioncard).build(),
+                cardinality("sdiffcard", SetAlgebra::sdiffcard).build(),
                 algebra("sunion", SetAlgebra::sunion).build(),
                 algebra("sdiff", SetAlgebra::sdiff).build(),
                 store("sinterstore", SetAlgebra::sinterstore).build(),
@@ -99,5 +98,9 @@ public final class SetCommands {
         return set(name, -3, handler)
                 .flags(WRITE, DENYOOM)
                 .keys(KeySpec.one(1, OW, UPDATE), KeySpec.range(2, -1, 1, RO, ACCESS));
+    }
+
+    private static Command.Builder cardinality(String name, Handler handler) {
+        return set(name, -3, handler).flags(READONLY, MOVABLEKEYS).keys(KeySpec.count(1, RO, ACCESS));
     }
 }

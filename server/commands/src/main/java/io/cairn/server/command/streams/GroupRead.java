@@ -36,6 +36,7 @@ final class GroupRead {
     private final StreamConsumer consumer;
     private final StreamEffects effects;
     private final Parts entries;
+    private final ReplyLimit limit;
 
     private GroupRead(
             Call call,
@@ -43,7 +44,8 @@ final class GroupRead {
             StoredStream stream,
             StreamGroup group,
             StreamConsumer consumer,
-            StreamEffects effects) {
+            StreamEffects effects,
+            ReplyLimit limit) {
         this.call = call;
         this.request = request;
         this.stream = stream;
@@ -51,9 +53,10 @@ final class GroupRead {
         this.consumer = consumer;
         this.effects = effects;
         this.entries = call.parts(0);
+        this.limit = limit;
     }
 
-    static Optional<Reply> serve(Call call, ReadRequest request, ReadRequest.Wanted wanted) {
+    static Optional<Reply> serve(Call call, ReadRequest request, ReadRequest.Wanted wanted, ReplyLimit limit) {
         byte[] name = request.group();
         StoredStream stream = StreamCalls.read(call, wanted.key());
         if (name == null || stream == null) {
@@ -73,11 +76,13 @@ final class GroupRead {
             group.store();
             return Optional.empty();
         }
-        GroupRead read = new GroupRead(call, request, stream, group, consumer, effects);
+        GroupRead read = new GroupRead(call, request, stream, group, consumer, effects, limit);
         if (after != null) {
             read.history(after);
         } else {
-            idle.forEach(read::take);
+            for (int i = 0; i < idle.size() && !read.isFull(); i++) {
+                read.take(idle.get(i));
+            }
             if (news && !read.isFull()) {
                 read.deliver();
             }
@@ -155,7 +160,7 @@ final class GroupRead {
     }
 
     private boolean isFull() {
-        return request.count() > 0 && entries.size() >= request.count();
+        return limit.isReached(entries.size());
     }
 
     private void take(PendingEntry entry) {
@@ -172,10 +177,14 @@ final class GroupRead {
 
     /** Adds an entry to the reply. With CLAIM, its idle time and previous delivery count are included. */
     private void add(StreamId id, Packed words, long idleMillis, long deliveries) {
-        entries.add(
+        add(
                 request.claimMillis() < 0
                         ? StreamCalls.entry(id, words)
                         : StreamCalls.entry(id, words, Reply.integer(idleMillis), Reply.integer(deliveries)));
+    }
+
+    private void add(Reply entry) {
+        entries.add(limit.counted(entry));
     }
 
     private void history(StreamId after) {
@@ -183,14 +192,17 @@ final class GroupRead {
         List<PendingEntry> found = new ArrayList<>();
         group.visitClaimed(consumer, after.next(), StreamId.LAST, entry -> {
             found.add(entry);
-            return request.count() == 0 || found.size() < request.count();
+            return found.size() < (request.count() == 0 ? request.maxCount() : request.count());
         });
         for (PendingEntry entry : found) {
+            if (isFull()) {
+                break;
+            }
             Packed words = stream.words(entry.id());
             if (words == null) {
-                entries.add(Reply.array(List.of(StreamCalls.id(entry.id()), Reply.NULL_ARRAY)));
+                add(Reply.array(List.of(StreamCalls.id(entry.id()), Reply.NULL_ARRAY)));
             } else {
-                entries.add(StreamCalls.entry(entry.id(), words));
+                add(StreamCalls.entry(entry.id(), words));
                 group.claim(entry, entry.id(), consumer, now, entry.nextDeliveries());
                 effects.claim(entry.id().text(), consumer.name(), now, entry.nextDeliveries());
             }

@@ -2,9 +2,11 @@ package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.types.stream.EntryCursor;
 import io.cairn.engine.types.stream.StoredStream;
 import io.cairn.server.command.BlockRequest;
 import io.cairn.server.command.Call;
+import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,14 +35,18 @@ final class StreamRead {
     /** Returns the reply, or null if there are no entries yet. */
     private @Nullable Reply serve(Call call) {
         List<Reply> streams = new ArrayList<>();
+        ReplyLimit limit = new ReplyLimit(request);
         for (ReadRequest.Wanted one : request.wanted()) {
             Optional<Reply> entries =
-                    request.group() == null ? entries(call, one) : GroupRead.serve(call, request, one);
+                    request.group() == null ? entries(call, one, limit) : GroupRead.serve(call, request, one, limit);
             if (entries.isEmpty()) {
                 continue;
             }
             streams.add(Reply.bulk(one.key()));
             streams.add(entries.get());
+            if (limit.isReached()) {
+                break;
+            }
         }
         return streams.isEmpty() ? null : reply(call, streams);
     }
@@ -101,13 +107,18 @@ final class StreamRead {
         }
     }
 
-    private Optional<Reply> entries(Call call, ReadRequest.Wanted one) {
+    private static Optional<Reply> entries(Call call, ReadRequest.Wanted one, ReplyLimit limit) {
         StoredStream stream = StreamCalls.read(call, one.key());
         StreamId after = one.after();
         if (stream == null || after == null || after.isLast()) {
             return Optional.empty();
         }
-        List<Reply> entries = StreamCalls.entries(call, stream, after.next(), StreamId.LAST, false, request.count());
-        return entries.isEmpty() ? Optional.empty() : Optional.of(Reply.array(entries));
+        Parts entries = call.parts(0);
+        try (EntryCursor cursor = stream.range(after.next(), StreamId.LAST, false)) {
+            while (!limit.isReached(entries.size()) && cursor.next()) {
+                entries.add(limit.counted(StreamCalls.entry(cursor.id(), cursor.words())));
+            }
+        }
+        return entries.size() == 0 ? Optional.empty() : Optional.of(Reply.array(entries.list()));
     }
 }

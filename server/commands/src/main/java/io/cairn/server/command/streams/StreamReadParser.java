@@ -22,6 +22,8 @@ final class StreamReadParser {
     private byte @Nullable [] group;
     private byte[] consumer = NO_CONSUMER;
     private long count;
+    private long maxCount = Long.MAX_VALUE;
+    private long maxBytes = Long.MAX_VALUE;
     private long blockMillis = -1;
     private long claimMillis = -1;
     private boolean noAck;
@@ -37,11 +39,14 @@ final class StreamReadParser {
         if (grouped && group == null) {
             throw new CommandException("ERR Missing GROUP option for XREADGROUP");
         }
+        if (maxCount < count) {
+            throw new CommandException("ERR MAXCOUNT must be greater than or equal to COUNT");
+        }
         List<ReadRequest.Wanted> wanted = new ArrayList<>(streams);
         for (int i = first; i < first + streams; i++) {
             wanted.add(new ReadRequest.Wanted(call.arg(i), after(call.arg(i), i + streams)));
         }
-        return new ReadRequest(group, consumer, count, blockMillis, claimMillis, noAck, wanted);
+        return new ReadRequest(group, consumer, count, maxCount, maxBytes, blockMillis, claimMillis, noAck, wanted);
     }
 
     /** Reads the options; returns the index of the first key. */
@@ -52,6 +57,10 @@ final class StreamReadParser {
                 blockMillis = Timeouts.millis(call, ++i);
             } else if (call.is(i, "count") && more > 0) {
                 count = Math.max(0, call.integer(++i));
+            } else if (call.is(i, "maxcount") && more > 0) {
+                maxCount = positive(++i, "MAXCOUNT");
+            } else if (call.is(i, "maxsize") && more > 0) {
+                maxBytes = positive(++i, "MAXSIZE");
             } else if (call.is(i, "streams") && more > 0) {
                 if (more % 2 != 0) {
                     throw new CommandException("ERR Unbalanced '" + (grouped ? "xreadgroup" : "xread")
@@ -78,6 +87,14 @@ final class StreamReadParser {
             }
         }
         throw CommandException.syntax();
+    }
+
+    private long positive(int index, String option) {
+        long value = call.integer(index);
+        if (value < 1) {
+            throw new CommandException("ERR " + option + " must be a positive integer");
+        }
+        return value;
     }
 
     private void requireGrouped(String option) {
