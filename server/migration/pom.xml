@@ -25,6 +25,10 @@
     </dependency>
     <dependency>
       <groupId>io.cairn</groupId>
+      <artifactId>snapshot</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
       <artifactId>server-tls</artifactId>
     </dependency>
     <dependency>

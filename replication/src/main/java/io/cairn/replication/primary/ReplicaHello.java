@@ -175,9 +175,10 @@ public record ReplicaHello(
 
     /** Returns a copy for the version that a Valkey replica announced, such as 9.1.0. An invalid version is ignored. */
     public ReplicaHello withVersion(String version) {
-        RdbDialect known = version.startsWith("9.0.")
-                ? RdbDialect.VALKEY_9
-                : version.matches("(9|[1-9][0-9]+)\\..*") ? RdbDialect.VALKEY_9_1 : RdbDialect.COMMON;
+        RdbDialect known = RdbDialect.COMMON;
+        if (version.matches("(9|[1-9][0-9]+)\\..*")) {
+            known = RdbDialect.hasShortBackLength("valkey", version) ? RdbDialect.VALKEY_9_1 : RdbDialect.VALKEY_9;
+        }
         return new ReplicaHello(
                 listeningPort, ip, rdbOnly, contents, atLeast(known), capabilities, ids, quorumHello, chunks);
     }

@@ -40,6 +40,11 @@ public enum RdbDialect {
         return this == VALKEY_9 || this == VALKEY_9_1;
     }
 
+    /** Whether a release, given by its name and version in HELLO, needs the short back length of listpack entries. */
+    public static boolean hasShortBackLength(String server, String version) {
+        return version.matches(server.equals("valkey") ? "(9\\.[1-9]|[1-9][0-9]).*" : "8\\.(8|9|10)\\..*");
+    }
+
     BackLength backLength() {
         return this == VALKEY_9_1 || this == REDIS_8_8 ? BackLength.SHORT : BackLength.LONG;
     }

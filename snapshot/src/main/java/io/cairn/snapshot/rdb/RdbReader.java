@@ -7,6 +7,7 @@ import io.cairn.engine.entry.KeyAccess;
 import io.cairn.engine.entry.ModuleId;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.snapshot.digest.KeyText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -47,8 +48,6 @@ public final class RdbReader {
     /** The highest possible version number. */
     public static final int MAX_VERSION = RdbCodes.MAX_VERSION;
 
-    private static final long MAX_TEMPLATE_BYTES = Runtime.getRuntime().maxMemory() / 16;
-
     private final HashTemplates templates;
     private final RdbSource source;
     private final RdbReadOptions options;
@@ -64,7 +63,7 @@ public final class RdbReader {
     public RdbReader(RdbInput input, RdbReadOptions options) {
         this.source = new RdbSource(input, options);
         this.options = options;
-        this.templates = new HashTemplates(source, MAX_TEMPLATE_BYTES);
+        this.templates = new HashTemplates(source, HeapLimit.HASH_TEMPLATES.bytes());
     }
 
     /**

@@ -200,6 +200,21 @@ class NewerVersionsTest {
         assertEquals(isPortable, listpack.isPortable());
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "redis, 8.6.2, false",
+        "redis, 8.8.0, true",
+        "redis, 8.10.2, true",
+        "redis, 8.12.0, false",
+        "valkey, 8.1.1, false",
+        "valkey, 9.0.3, false",
+        "valkey, 9.1.0, true",
+        "valkey, 10.0.0, true"
+    })
+    void knowsTheBackLengthOfEachRelease(String server, String version, boolean isShort) {
+        assertEquals(isShort, RdbDialect.hasShortBackLength(server, version));
+    }
+
     @Test
     void theFormsAlsoDifferAtFourBytes() {
         assertEquals(4, BackLength.LONG.bytes(268_435_454));

@@ -435,7 +435,7 @@ final class KeyMigration {
             }
             boolean hasMany = inCluster && DataTypes.count(row) > LARGE_COUNT;
             payload = hasMany ? null : Payload.upTo(batch, row, LARGE_BYTES, transfer.isForValkey());
-            if (payload == null) {
+            if (payload == null || !payload.isPortable()) { // Both need a question to the target first.
                 item.isLarge = true;
                 return false;
             }

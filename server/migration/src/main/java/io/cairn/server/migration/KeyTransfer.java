@@ -2,14 +2,17 @@ package io.cairn.server.migration;
 
 import static io.cairn.server.command.TextBytes.ascii;
 
+import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.keys.Payload;
 import io.cairn.server.peers.PeerConnection;
+import io.cairn.snapshot.rdb.RdbDialect;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -94,12 +97,17 @@ final class KeyTransfer {
         endRestore(replace);
     }
 
-    /** Streams a value of any size with bounded memory. The value must not be modified meanwhile. */
+    /** Streams a value of any size with bounded memory. The value must not be modified meanwhile, and no replies may be pending. */
     void restore(byte[] key, long ttlMillis, CommandBatch batch, byte[] row, boolean replace) throws IOException {
-        long bytes = Payload.stream(batch, row, target.isValkey(), chunk -> {});
+        Payload measured = Payload.stream(batch, row, target.isValkey(), false, chunk -> {});
+        boolean shortBackLength = !measured.isPortable() && needsShortBackLength();
+        if (shortBackLength) {
+            measured = Payload.stream(batch, row, target.isValkey(), true, chunk -> {});
+        }
+        long bytes = measured.bytes();
         beginRestore(key, ttlMillis, bytes, replace);
         AtomicLong left = new AtomicLong(bytes);
-        Payload.stream(batch, row, target.isValkey(), chunk -> {
+        Payload.stream(batch, row, target.isValkey(), shortBackLength, chunk -> {
             if (left.addAndGet(-chunk.remaining()) < 0) {
                 // Bytes beyond the declared length would be parsed as commands.
                 throw new IOException("a value grew while it was sent");
@@ -110,6 +118,29 @@ final class KeyTransfer {
             throw new IOException("a value shrank while it was sent");
         }
         endRestore(replace);
+    }
+
+    /** Asks the target for its release with HELLO, which every user may call. */
+    private boolean needsShortBackLength() throws IOException {
+        connection.send("HELLO");
+        try {
+            return connection.reply(RefusedException::new) instanceof List<?> hello
+                    && hello.size() >= 4
+                    && hello.get(1) instanceof byte[] server
+                    && hello.get(3) instanceof byte[] version
+                    && RdbDialect.hasShortBackLength(ByteText.of(server), ByteText.of(version));
+        } catch (RefusedException e) {
+            return false; // The target precedes Redis 6.2, or needs a login and will refuse the value too.
+        }
+    }
+
+    /** An error reply, after which the connection is still usable. */
+    private static final class RefusedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        RefusedException(String error) {
+            super(error);
+        }
     }
 
     private void beginRestore(byte[] key, long ttlMillis, long bytes, boolean replace) throws IOException {

@@ -95,6 +95,8 @@ public enum HeapLimit {
     RESENT_CHANGES(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(64)),
     /** The table that finds duplicate elements in a serialized collection. */
     DUPLICATE_CHECK(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(8)),
+    /** The hash templates of an RDB that is being read. */
+    HASH_TEMPLATES(Kind.THRESHOLD, ofHeap(1, 16)),
     /** The key names of an imported AOF file. No client is served meanwhile. */
     IMPORTED_KEYS(Kind.THRESHOLD, ofHeap(1, 6)),
     /** The sample of one column family in a tool's size estimate. */

@@ -93,7 +93,9 @@ final class Dumps {
     private static long bytes(CommandBatch batch, byte[] row) {
         long known = DataTypes.of(row).bytes(row);
         try {
-            return known >= 0 ? known : Payload.stream(batch, row, false, chunk -> {});
+            return known >= 0
+                    ? known
+                    : Payload.stream(batch, row, false, false, chunk -> {}).bytes();
         } catch (IOException e) {
             throw new IllegalStateException("unexpected I/O error on an in-memory buffer", e);
         }

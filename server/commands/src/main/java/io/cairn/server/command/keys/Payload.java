@@ -64,6 +64,7 @@ public final class Payload {
     private long seen;
     private long crc;
     private long bytes;
+    private boolean isPortable = true;
 
     private Payload(long maxBytes) {
         this.maxBytes = maxBytes;
@@ -113,18 +114,22 @@ public final class Payload {
     }
 
     /**
-     * Serializes a value of any size to {@code output} without retaining it, and returns the number of bytes. An
+     * Serializes a value of any size to {@code output} without retaining it, so the result has no chunks. An
      * unchanged value always yields the same payload.
+     *
+     * @param shortBackLength whether the recipient needs the listpacks of {@link RdbDialect#REDIS_8_8}
      */
-    public static long stream(CommandBatch batch, byte[] row, boolean forValkey, RdbOutput output) throws IOException {
+    public static Payload stream(
+            CommandBatch batch, byte[] row, boolean forValkey, boolean shortBackLength, RdbOutput output)
+            throws IOException {
         Payload payload = new Payload(output);
         if (MetaRow.type(row) == ValueType.STRING && MetaRow.inRows(row)) {
             payload.string(batch, row);
             payload.finish(VERSION);
         } else {
-            payload.write(version(batch, row, forValkey), sink -> drain(batch, row, sink));
+            payload.write(version(batch, row, forValkey), shortBackLength, sink -> drain(batch, row, sink));
         }
-        return payload.bytes;
+        return payload;
     }
 
     /** Serializes a chunked string without reading all of it at once. */
@@ -169,23 +174,29 @@ public final class Payload {
     private static Payload written(int version, long maxBytes, ValueChunks.Source value) {
         Payload payload = new Payload(maxBytes);
         try {
-            payload.write(version, value);
+            payload.write(version, false, value);
         } catch (IOException e) {
             throw new IllegalStateException("unexpected I/O error on an in-memory buffer", e);
         }
         return payload;
     }
 
-    private void write(int version, ValueChunks.Source value) throws IOException {
+    private void write(int version, boolean shortBackLength, ValueChunks.Source value) throws IOException {
         RdbDialect dialect = switch (version) {
-            case VERSION -> RdbDialect.COMMON;
+            case VERSION -> shortBackLength ? RdbDialect.VALKEY_9_1 : RdbDialect.COMMON;
             case VALKEY_VERSION -> RdbDialect.VALKEY_9;
-            default -> RdbDialect.NEWEST;
+            default -> shortBackLength ? RdbDialect.REDIS_8_8 : RdbDialect.NEWEST;
         };
         RdbWriter writer = new RdbWriter(this::take, WRITING.withDialect(dialect));
         value.writeTo(writer);
         writer.flush();
+        isPortable = writer.nonPortableValues() == 0;
         finish(version);
+    }
+
+    /** Whether the payload is the same with either form of the back length of listpack entries. */
+    public boolean isPortable() {
+        return isPortable;
     }
 
     /** The total size in bytes. */
