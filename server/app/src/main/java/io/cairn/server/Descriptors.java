@@ -1,6 +1,6 @@
 package io.cairn.server;
 
-import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.engine.rows.rocks.OpenFiles;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * <p><i>Immutable.</i>
  *
  * @param limit the limit of the process ({@code ulimit -n})
- * @param forStorage for the SST files of the current data and of a snapshot
+ * @param forStorage for the {@link OpenFiles} of the row store, its compactions and the search indexes
  * @param forNodes for the other nodes of a cluster
  * @param forClients the remainder
  */
@@ -33,7 +33,7 @@ record Descriptors(long limit, long forStorage, int forNodes, long forClients) {
     private static final int MAX_FOR_NODES = 1024;
 
     static Descriptors of(long limit, boolean isNode) {
-        long rows = 2L * RocksOptions.openFiles(limit);
+        long rows = new OpenFiles(limit).total();
         int nodes = isNode ? (int) Math.min(MAX_FOR_NODES, limit / NODES_PART) : 0;
         return new Descriptors(limit, rows, nodes, limit - RESERVED - BEYOND_MAXCLIENTS - rows - nodes);
     }
@@ -45,7 +45,7 @@ record Descriptors(long limit, long forStorage, int forNodes, long forClients) {
 
     /** Divides the limit of this process, and lowers {@code maxclients} if it is too high. */
     static Descriptors share(Configuration configuration) throws IOException {
-        Descriptors shares = of(RocksOptions.descriptors(), configuration.hasBus());
+        Descriptors shares = of(OpenFiles.ofProcess().limit(), configuration.hasBus());
         long max = shares.forClients();
         if (max < 1) {
             throw new IOException("the limit on open files is " + shares.limit() + ", but at least "

@@ -21,7 +21,8 @@ import java.util.Locale;
 public enum DirectReads {
     /**
      * Becomes {@link #YES} if the data is larger than all memory when the store is opened, and otherwise
-     * {@link #COMPACTIONS}, provided that the file system supports direct I/O.
+     * {@link #COMPACTIONS}, provided that the file system supports direct I/O. The latter also needs enough
+     * {@link OpenFiles}.
      */
     AUTO,
     /** Uses direct I/O only for the input files of compactions. */

@@ -136,8 +136,10 @@ public final class RocksDatabase {
             }
         }
         boolean readOnly = purpose == RocksTuning.Purpose.CHECKPOINT;
-        boolean compactsDirectly =
-                !readOnly && options.directReads() == DirectReads.AUTO && DirectReads.areSupported(directory);
+        boolean compactsDirectly = !readOnly
+                && options.directReads() == DirectReads.AUTO
+                && options.canCompactDirectly(OpenFiles.ofProcess())
+                && DirectReads.areSupported(directory);
         RocksOptions chosen = compactsDirectly ? options.withDirectReads(DirectReads.COMPACTIONS) : options;
         return open(directory, new RocksTuning(chosen, purpose), readOnly);
     }

@@ -1,7 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.MemoryPool;
-import java.lang.management.ManagementFactory;
 import java.util.Locale;
 
 /**
@@ -40,15 +39,15 @@ public record RocksOptions(
 
     private static final long MIB = 1 << 20;
     static final int BLOCK_BYTES = 4 << 10;
-    private static final int MIN_OPEN_FILES = 64;
-    private static final int MAX_OPEN_FILES = 1 << 20;
-    private static final int FILES_PART = 16;
 
     /** A flush takes about a sixth of the CPU time of writes, and spends part of its time waiting for syncs. */
     private static final int JOBS_PER_FLUSH_THREAD = 3;
 
     /** The intent record of a flush has room for this many files per column family. */
-    private static final int MAX_FLUSH_THREADS = 8;
+    static final int MAX_FLUSH_THREADS = 8;
+
+    /** Level 0 grows with the flush threads, and its files stay open while they are read, whatever the limit. */
+    private static final int OPEN_FILES_PER_FLUSH_THREAD = 64;
 
     /** RocksDB might never compact a file with less than this fraction of a memtable. */
     private static final int FILE_SHARE = 16;
@@ -83,8 +82,8 @@ public record RocksOptions(
         require(backgroundBytesPerSecond >= 0, "background rate must not be negative");
         require(blockBytes >= 1 << 10 && blockBytes <= 1 << 20, "block size must be between 1 KiB and 1 MiB");
         require(
-                maxOpenFiles == -1 || maxOpenFiles >= MIN_OPEN_FILES,
-                MIN_OPEN_FILES + " open files is the minimum; -1 means unlimited");
+                maxOpenFiles == -1 || maxOpenFiles >= OpenFiles.MIN_FOR_STORE,
+                OpenFiles.MIN_FOR_STORE + " open files is the minimum; -1 means unlimited");
         writeBufferBytes = Math.min(writeBufferBytes, MemoryBudget.maxMemtableBytes());
     }
 
@@ -132,7 +131,13 @@ public record RocksOptions(
 
     /** The number of threads among which a flush can be divided. */
     public int flushThreads() {
-        return Math.max(1, Math.min(MAX_FLUSH_THREADS, backgroundJobs / JOBS_PER_FLUSH_THREAD));
+        int threads = Math.max(1, Math.min(MAX_FLUSH_THREADS, backgroundJobs / JOBS_PER_FLUSH_THREAD));
+        return maxOpenFiles == -1 ? threads : Math.min(threads, maxOpenFiles / OPEN_FILES_PER_FLUSH_THREAD);
+    }
+
+    /** Whether there are enough descriptors for {@link DirectReads#COMPACTIONS}. */
+    boolean canCompactDirectly(OpenFiles shares) {
+        return flushThreads() * OpenFiles.DIRECT_READERS_PER_FLUSH_THREAD <= shares.forCompactions();
     }
 
     /** The size from which the rows of a column family in one flush are worth an SST file. */
@@ -158,22 +163,9 @@ public record RocksOptions(
 
     /** The defaults for a given memory budget. */
     public static RocksOptions defaults(MemoryBudget budget) {
-        long limit = descriptors();
-        int files = limit >= 1 << 16 ? -1 : openFiles(limit);
+        OpenFiles shares = OpenFiles.ofProcess();
+        int files = shares.limit() >= 1 << 16 ? -1 : shares.forStore();
         return defaults(budget, Runtime.getRuntime().availableProcessors(), files);
-    }
-
-    /** The file descriptor limit of this process. */
-    public static long descriptors() {
-        return ManagementFactory.getOperatingSystemMXBean()
-                        instanceof com.sun.management.UnixOperatingSystemMXBean system
-                ? system.getMaxFileDescriptorCount()
-                : Integer.MAX_VALUE;
-    }
-
-    /** The number of files that one store may keep open, given the descriptor limit. Others are reopened on demand. */
-    public static int openFiles(long descriptors) {
-        return (int) Math.max(MIN_OPEN_FILES, Math.min(MAX_OPEN_FILES, descriptors / FILES_PART));
     }
 
     /** The largest row cache that leaves enough direct memory for other uses. */
@@ -213,7 +205,7 @@ public record RocksOptions(
         return with(blockCacheBytes, rowCacheBytes, bytes, directReads, maxOpenFiles);
     }
 
-    /** Returns a copy with enough background jobs for the given number of {@link #flushThreads}. */
+    /** Returns a copy with enough background jobs and open files for the given number of {@link #flushThreads}. */
     public RocksOptions withFlushThreads(int threads) {
         return new RocksOptions(
                 blockCacheBytes,
@@ -226,7 +218,7 @@ public record RocksOptions(
                 blockBytes,
                 compression,
                 directReads,
-                maxOpenFiles,
+                maxOpenFiles == -1 ? -1 : Math.max(maxOpenFiles, threads * OPEN_FILES_PER_FLUSH_THREAD),
                 familyOptions,
                 databaseOptions);
     }
@@ -271,7 +263,9 @@ public record RocksOptions(
 
     /** The number of files that a store can keep open. Without a limit of its own, it can have half of the process's. */
     public int openFilesLimit() {
-        return maxOpenFiles == -1 ? (int) Math.min(MAX_OPEN_FILES, descriptors() / 2) : maxOpenFiles;
+        return maxOpenFiles == -1
+                ? (int) Math.min(OpenFiles.MAX_FOR_STORE, OpenFiles.ofProcess().limit() / 2)
+                : maxOpenFiles;
     }
 
     private RocksOptions with(long blocks, long rows, long memtableBytes, DirectReads direct, int files) {

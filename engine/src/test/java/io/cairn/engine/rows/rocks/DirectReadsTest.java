@@ -39,6 +39,7 @@ class DirectReadsTest {
     @Test
     void areUsedByTheCompactionsOfAStoreThatStartsEmpty() throws Exception {
         assumeTrue(DirectReads.areSupported(directory), "the file system has no direct I/O");
+        assumeTrue(OpenFiles.ofProcess().forCompactions() > 0, "the open file limit is too low");
         try (Stream<Path> files = Files.list(directory)) {
             assertEquals(List.of(), files.toList());
         }

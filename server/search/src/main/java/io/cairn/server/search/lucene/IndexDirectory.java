@@ -12,7 +12,6 @@ import org.apache.lucene.store.FilterIndexInput;
 import org.apache.lucene.store.IOContext;
 import org.apache.lucene.store.IndexInput;
 import org.apache.lucene.store.MMapDirectory;
-import org.apache.lucene.store.NIOFSDirectory;
 import org.apache.lucene.store.NoLockFactory;
 import org.apache.lucene.store.RandomAccessInput;
 import org.apache.lucene.util.IOUtils;
@@ -34,7 +33,7 @@ final class IndexDirectory extends FilterDirectory {
     private final BooleanSupplier isCached;
 
     IndexDirectory(Path path, BooleanSupplier isCached) throws IOException {
-        super(new NIOFSDirectory(path, NoLockFactory.INSTANCE));
+        super(new BoundedDirectory(path, BoundedDirectory.DESCRIPTORS));
         this.mappings = new MMapDirectory(path, NoLockFactory.INSTANCE);
         this.isCached = isCached;
     }

@@ -1,0 +1,54 @@
+package io.cairn.engine.rows.rocks;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+
+/**
+ * The shares of the open file limit for data files. The server leaves them free when it limits its clients.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param limit the limit of the process ({@code ulimit -n})
+ */
+public record OpenFiles(long limit) {
+    static final int MIN_FOR_STORE = 64;
+    static final int MAX_FOR_STORE = 1 << 20;
+
+    /**
+     * With direct reads, each of two subcompactions opens the files of level 0 again, beyond RocksDB's own limit. For each
+     * flush thread, this covers one column family at its stop trigger, or all of them at their compaction trigger.
+     */
+    static final int DIRECT_READERS_PER_FLUSH_THREAD = 192;
+
+    private static final int STORE_PART = 16;
+    private static final int INDEXES_PART = 32;
+
+    /** Returns the shares of this process. */
+    public static OpenFiles ofProcess() {
+        return new OpenFiles(
+                ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
+                        ? system.getMaxFileDescriptorCount()
+                        : Integer.MAX_VALUE);
+    }
+
+    /** Returns the number of files that one store keeps open. Others are reopened on demand. */
+    public int forStore() {
+        return (int) Math.max(MIN_FOR_STORE, Math.min(MAX_FOR_STORE, limit / STORE_PART));
+    }
+
+    /** Returns the number of files for the direct reads of compactions, which is 0 if they would not suffice. */
+    int forCompactions() {
+        return DIRECT_READERS_PER_FLUSH_THREAD
+                * Math.min(RocksOptions.MAX_FLUSH_THREADS, forStore() / DIRECT_READERS_PER_FLUSH_THREAD);
+    }
+
+    /** Returns the number of files that all search indexes together keep open. */
+    public int forIndexes() {
+        return (int) Math.min(MAX_FOR_STORE, limit / INDEXES_PART);
+    }
+
+    /** Returns the sum of the shares. A second store is open during a snapshot, a full resync or a repair. */
+    public long total() {
+        return 2L * forStore() + forCompactions() + forIndexes();
+    }
+}

@@ -1,0 +1,29 @@
+package io.cairn.engine.rows.rocks;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+
+class OpenFilesTest {
+    private static RocksOptions withManyCpus(OpenFiles shares) {
+        return RocksOptions.defaults(MemoryBudget.of(0), 32, shares.forStore());
+    }
+
+    @Test
+    void aLowLimitAllowsNeitherDividedFlushesNorDirectCompactionReads() {
+        OpenFiles shares = new OpenFiles(1024);
+        assertEquals(1, withManyCpus(shares).flushThreads());
+        assertFalse(withManyCpus(shares).canCompactDirectly(shares));
+        assertEquals(160, shares.total());
+    }
+
+    @Test
+    void aHighLimitReservesDescriptorsForBoth() {
+        OpenFiles shares = new OpenFiles(24_576);
+        assertEquals(8, withManyCpus(shares).flushThreads());
+        assertTrue(withManyCpus(shares).canCompactDirectly(shares));
+        assertEquals(3 * 1536 + 768, shares.total());
+    }
+}
