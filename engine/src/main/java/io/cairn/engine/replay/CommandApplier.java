@@ -24,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -89,15 +90,8 @@ public final class CommandApplier {
     /** A few bytes of the stream can change many rows, so the changes are limited too. */
     private static final long CHANGED_BYTES_PER_COMMIT = 8L * LargeRows.THRESHOLD_BYTES;
 
-    /** What a replica needs for itself, including the buffers of its link. */
-    private static final long SERVER_HEAP_BYTES = 22 << 20;
-
-    /**
-     * The heap that a replica allows a unit for its commands and changes. A primary with the same heap accepts no more
-     * by default. A larger unit would exhaust the heap, and would do so again at every start.
-     */
-    private static final long UNIT_BYTES_MAX =
-            Math.max(SERVER_HEAP_BYTES, Runtime.getRuntime().maxMemory() - SERVER_HEAP_BYTES) / 4 * 3;
+    /** An argument is on the heap twice: as it was decoded, and in the rows built from it. */
+    private static final int ARGUMENT_COPIES = 2;
 
     /** The heap overhead of a queued command, and of each of its arguments. */
     private static final int ARGUMENT_BYTES = 24;
@@ -112,12 +106,15 @@ public final class CommandApplier {
     private final RequestDecoder decoder = RequestDecoder.ofStream();
     private final List<Queued> unit = new ArrayList<>();
     private final StreamState stream;
+    private final UnitHeap heap = new UnitHeap();
+    private final LongConsumer onChanges = this::reserveForChanges;
 
     private LongFunction<JsonDialect> dialects;
     private @Nullable CommandPrefetcher prefetcher;
     private @Nullable CommandLookahead lookahead;
     private @Nullable ReplayHints hints;
     private long runNanos; // when the last command of the current run ended; 0 outside a run
+    private long lastMillis; // the timestamp of the last command
     private int appliedDb;
     private long decoded; // position after the last decoded byte
     private long applied; // position after the last executed unit
@@ -165,6 +162,7 @@ public final class CommandApplier {
         prefetcher = new CommandPrefetcher(
                 batch.context(), executor, commands::upcoming, end -> hints != null && hints.expects(end));
         lookahead = commands;
+        reader.beforeAllocating(this::reserveForCommands);
         return commands;
     }
 
@@ -220,6 +218,7 @@ public final class CommandApplier {
      * @throws UnitFailedException if the unit cannot be executed; earlier units are committed
      */
     public void take(byte[][] args, long end, long nowMillis) {
+        lastMillis = nowMillis;
         if (lookahead != null && lookahead.isFirstOfGroup()) {
             runNanos = 0; // decoding is no part of a command's duration
         }
@@ -253,6 +252,7 @@ public final class CommandApplier {
                 commit(nowMillis);
                 control.checkMarkerReached(checkId);
             } else if (units >= UNITS_PER_COMMIT
+                    || heap.isReserved()
                     || batch.loadedKeys() >= KEYS_PER_COMMIT
                     || end - committed >= BYTES_PER_COMMIT
                     || batch.needs().uncommittedBytes() >= CHANGED_BYTES_PER_COMMIT) {
@@ -267,16 +267,32 @@ public final class CommandApplier {
             unitBytes += ARGUMENT_BYTES + arg.length;
         }
         unit.add(new Queued(stream.db(), args, hints == null ? null : hints.take(end)));
+        reserveForCommands(0);
+    }
+
+    /** Reserves heap for the queued commands and the one being decoded. It commits first, to wait without locks. */
+    private void reserveForCommands(long decodingBytes) {
+        long bytes = ARGUMENT_COPIES * (unitBytes + decodingBytes);
+        if (heap.lacks(bytes) && mayBlock) {
+            if (applied > committed) {
+                commit(lastMillis);
+            }
+            heap.reserve(bytes, lookahead != null && !batch.isExclusive()); // without a WAL, this is the link's thread
+        }
+    }
+
+    private void reserveForChanges(long changedBytes) {
+        heap.reserve(unitBytes + changedBytes, false);
     }
 
     /** Returns the heap that the current unit may still use. A primary must replay whatever it has accepted. */
     long spareBytes() {
-        return batch.context().primary() ? Long.MAX_VALUE : UNIT_BYTES_MAX - unitBytes;
+        return batch.context().primary() ? Long.MAX_VALUE : UnitHeap.MAX_BYTES - unitBytes;
     }
 
     /** Returns the failure of the current unit. The name of its command is empty if that could not be decoded. */
     UnitFailedException tooLarge(byte[] command) {
-        return new UnitFailedException(applied, command, UNIT_BYTES_MAX);
+        return new UnitFailedException(applied, command, UnitHeap.MAX_BYTES);
     }
 
     /** Returns whether a transaction has started and not yet ended. */
@@ -300,10 +316,14 @@ public final class CommandApplier {
         batch.mode().streaming(false);
         committed = applied;
         units = 0;
+        if (unit.isEmpty()) {
+            heap.release();
+        }
     }
 
     /** Discards uncommitted changes. Intended for a {@code finally} block. */
     public void abandon() {
+        heap.release();
         batch.abandon();
         batch.mode().streaming(false);
     }
@@ -412,7 +432,7 @@ public final class CommandApplier {
         if (!mayBlock) {
             batch.beginUnit(false); // limits the rows and the heap, as on an event loop
         } else if (!batch.context().primary()) {
-            batch.needs().limitUnit(spareBytes());
+            batch.needs().limitUnit(spareBytes(), onChanges);
         }
         long diskReads = unit.size() > 1 ? DiskReads.ofThread().count() : 0;
         int prefetched = 1;

@@ -6,6 +6,7 @@ import io.cairn.wal.WalReader;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,7 @@ public final class WalCommands implements Closeable {
     private final CommandInput reader;
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
     private final RequestDecoder decoder = RequestDecoder.ofStream();
+    private LongConsumer reserve = bytes -> {};
 
     /** Starts at the reader's position, which must be the start of a command. Closing this object closes the reader. */
     public WalCommands(CommandInput reader) {
@@ -54,6 +56,11 @@ public final class WalCommands implements Closeable {
         });
     }
 
+    /** Sets the receiver of the heap that a command will take once its current argument is allocated. */
+    void beforeAllocating(LongConsumer receiver) {
+        reserve = receiver;
+    }
+
     /** Returns the position of the next command. */
     public long position() {
         return reader.position() - buffer.remaining();
@@ -77,6 +84,9 @@ public final class WalCommands implements Closeable {
             }
             if (decoder.missingBytes() > reader.available()) {
                 throw new TruncatedInputException();
+            }
+            if (decoder.isWithinRequest()) {
+                reserve.accept(decoder.gatheredBytes() + decoder.missingBytes());
             }
             decoder.expectAll();
             if (!fill()) {

@@ -16,6 +16,8 @@ import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.engine.types.Libraries;
 import io.cairn.engine.types.ValueReadAhead;
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -52,6 +54,7 @@ public final class ReadableKeys {
     private final Map<Integer, Integer> spacesByNamespace = new HashMap<>();
     private final NavigableMap<byte[], RowRange> corruptRanges = new TreeMap<>(Arrays::compareUnsigned);
     private final long[] copied;
+    private final HeapAccount heap = HeapBudget.PROCESS.open(HeapLimit.REPAIR_LOST_KEYS);
     private long lostBytes;
 
     /** Prepares the copy, which ends with an exception once {@code isCancelled} is true. */
@@ -71,6 +74,12 @@ public final class ReadableKeys {
      * @param libraries all current libraries if they are cached, or null if they must be read
      */
     public void copyTo(EntrySink sink, @Nullable List<FunctionLibrary> libraries) throws IOException {
+        try (heap) {
+            copyAll(sink, libraries);
+        }
+    }
+
+    private void copyAll(EntrySink sink, @Nullable List<FunctionLibrary> libraries) throws IOException {
         if (libraries == null) {
             copyLibraries(sink);
         } else {
@@ -208,6 +217,7 @@ public final class ReadableKeys {
 
     private void name(byte[] metaKey) {
         lostBytes += KEY_BYTES + metaKey.length;
+        heap.resize(lostBytes);
         losses.keys().add(db(space(metaKey)), MetaKey.name(metaKey));
     }
 

@@ -1,5 +1,7 @@
 package io.cairn.replication.replica;
 
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import java.io.IOException;
@@ -16,9 +18,12 @@ final class LargeElements implements RdbReadOptions.Heap {
     /** The elements of all other decoders together are limited to this fraction of the largest permitted one. */
     private static final int OTHERS_SHARE = 4;
 
+    private static final int ELEMENT_COPIES = 2;
+
     private final long maxBytes;
     private final long smallBytes;
     private final ReentrantLock turn = new ReentrantLock();
+    private final HeapAccount heap = HeapBudget.PROCESS.open(HeapLimit.SNAPSHOT_ELEMENT); // guarded by the turn
 
     /** @param clientBytes the heap budget of all clients, half of which one argument of a request may take */
     LargeElements(long heapBytes, long clientBytes, int decoders) {
@@ -36,11 +41,15 @@ final class LargeElements implements RdbReadOptions.Heap {
         if (bytes > smallBytes && !turn.isHeldByCurrentThread()) {
             turn.lock();
         }
+        if (bytes > smallBytes && ELEMENT_COPIES * bytes > heap.bytes()) {
+            heap.claim(ELEMENT_COPIES * bytes);
+        }
     }
 
     /** Signals that the calling thread no longer holds any element. */
     void release() {
         if (turn.isHeldByCurrentThread()) {
+            heap.resize(0);
             turn.unlock();
         }
     }

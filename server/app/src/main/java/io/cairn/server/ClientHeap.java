@@ -3,7 +3,8 @@ package io.cairn.server;
 import io.cairn.engine.Engine;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.KeyUsage;
-import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.heap.ClientBudget;
@@ -16,14 +17,10 @@ import io.cairn.server.heap.ClientBudget;
 final class ClientHeap {
     private ClientHeap() {}
 
-    /**
-     * Creates the budget and shares it with the engine. By default, large requests, replies and uncommitted changes get
-     * half of the heap that the server does not need for itself. The rest is for everything else, including garbage.
-     */
+    /** Creates the budget and shares it with the engine. */
     static ClientBudget budget(Configuration configuration, Engine engine) {
-        long heap = Runtime.getRuntime().maxMemory();
-        long defaultBytes = MemoryBudget.spareHeapBytes() / 2;
-        ClientBudget all = new ClientBudget(defaultBytes, new ClientBudget.Rows() {
+        long defaultBytes = HeapLimit.CLIENTS.bytes();
+        ClientBudget all = new ClientBudget(HeapBudget.PROCESS, defaultBytes, new ClientBudget.Rows() {
             @Override
             public long unflushedLargeRowBytes() {
                 return engine.keyspace().store() instanceof DiskStore disk ? disk.unflushedLargeRowBytes() : 0;
@@ -31,12 +28,12 @@ final class ClientHeap {
 
             @Override
             public long datasetExcessBytes() {
-                return Math.max(0, datasetBytes(engine) - heap / 4); // a quarter of the heap is reserved for it
+                return Math.max(0, datasetBytes(engine) - HeapLimit.UNCOUNTED_DATASET.bytes());
             }
         });
         engine.context().sharedHeap(all);
         configuration.follow(Directives.MAXMEMORY_CLIENTS, value -> {
-            long configured = configuration.share(Directives.MAXMEMORY_CLIENTS, heap);
+            long configured = configuration.share(Directives.MAXMEMORY_CLIENTS, HeapLimit.heapBytes());
             long bytes = configured > 0 ? configured : defaultBytes;
             all.resize(bytes);
             engine.context().configure(old -> old.withMaxHeapBytes(bytes));

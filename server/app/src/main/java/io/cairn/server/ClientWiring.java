@@ -77,6 +77,12 @@ final class ClientWiring {
         users.begin();
     }
 
+    /** Returns the heap of the clients and users to the budget, which outlives an embedded server. */
+    void close() {
+        heapBudget.close();
+        users.close();
+    }
+
     CommandTable table() {
         return Objects.requireNonNull(table, "the table is set before the server listens");
     }

@@ -1,7 +1,7 @@
 package io.cairn.server;
 
 import io.cairn.engine.Engine;
-import io.cairn.platform.heap.HeapLimit;
+import io.cairn.platform.heap.HeapBudget;
 import io.cairn.server.backup.BackupService;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -60,7 +60,7 @@ final class CommandWiring {
                 new ScriptCalls(engine.context(), rules, calls, clients::table),
                 () -> configuration.number(Directives.LUA_LIMIT),
                 configuration.isYes(Directives.LUA_DEPRECATED_API),
-                HeapLimit.heapBytes());
+                HeapBudget.PROCESS);
         parts = new Components(
                 configuration,
                 engine,

@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.LiveSize;
 import io.cairn.engine.maintenance.DiskEvictor;
 import io.cairn.engine.rows.DiskStore;
+import io.cairn.platform.heap.HeapBudget;
 import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.group.GroupService;
 import io.cairn.server.cluster.service.ClusterService;
@@ -212,6 +213,8 @@ final class InfoSections {
                         .add("clients_heap_held", parts.heapBudget().heldBytes())
                         .add("clients_heap_max", parts.heapBudget().maxBytes())
                         .add("clients_waiting_for_heap", parts.heapBudget().waiting())
+                        .add("heap_budget", HeapBudget.PROCESS.capacityBytes())
+                        .add("heap_budget_reserved", HeapBudget.PROCESS.reservedBytes())
                         .add("clients_waiting_for_thread", waitingForThread.getAsLong())
                         .add("eventloop_silent_millis", eventLoopSilentMillis.getAsLong())
                         .total("server_log_dropped_lines", OutputQueue.droppedLines()));

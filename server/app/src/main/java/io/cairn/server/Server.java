@@ -57,6 +57,7 @@ public final class Server implements AutoCloseable {
         this.storage = storage;
         engine = storage.engine;
         clients = new ClientWiring(configuration, engine, storage.broker);
+        undo.add(clients::close);
         boolean hasBus = configuration.hasBus() && otherCluster == null;
         roles = new ReplicationWiring(configuration, storage, clients, hasBus, loopWatch(), undo);
         slots = new SlotWiring(configuration, storage, clients, roles, otherCluster);
@@ -255,6 +256,8 @@ public final class Server implements AutoCloseable {
         requests.network.close();
         services.scripts.awaitEnd(); // otherwise closing the scheduler could wait forever for a script's thread
         requests.scheduler.close();
+        services.scripts.close();
+        clients.close();
         services.search.close();
         services.backups.close(); // last, so that the archive receives every acknowledged write
     }

@@ -6,6 +6,7 @@ import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +47,9 @@ public final class BatchNeeds {
     private long loadedBytes; // the part of changedBytes that a rollback does not release
     private long coveredBytes = Long.MAX_VALUE; // changedBytes may grow to this before more is requested
     private long sharedBytes; // taken from the shared heap
-    private boolean isLimited; // coveredBytes cannot be raised
+    private boolean isLimited; // the unit is replayed, and has the next two fields
+    private long limitBytes; // of changedBytes
+    private LongConsumer reserveReplayed = bytes -> {};
     private boolean limitsReservations; // heapBytes is a part of changedBytes
 
     BatchNeeds(CommandBatch batch) {
@@ -58,9 +61,15 @@ public final class BatchNeeds {
         coveredBytes = changedBytes + SMALL_BYTES;
     }
 
-    /** Makes a replayed unit fail with {@link BatchTooLargeException} if it holds more than this much heap. */
-    public void limitUnit(long maxBytes) {
-        coveredBytes = changedBytes + maxBytes;
+    /**
+     * Makes a replayed unit fail with {@link BatchTooLargeException} if it holds more than this much heap.
+     *
+     * @param reserve receives the heap for the batch's changes whenever they have grown by a large amount
+     */
+    public void limitUnit(long maxBytes, LongConsumer reserve) {
+        limitBytes = changedBytes + maxBytes;
+        coveredBytes = Math.min(limitBytes, changedBytes + SMALL_BYTES);
+        reserveReplayed = reserve;
         isLimited = true;
     }
 
@@ -72,7 +81,8 @@ public final class BatchNeeds {
         if (isLimited && on != limitsReservations) {
             heldBytes(0);
             limitsReservations = on;
-            coveredBytes += on ? RESERVATION_SLACK_BYTES : -RESERVATION_SLACK_BYTES;
+            limitBytes += on ? RESERVATION_SLACK_BYTES : -RESERVATION_SLACK_BYTES;
+            coveredBytes = Math.min(coveredBytes, limitBytes);
         }
     }
 
@@ -159,7 +169,12 @@ public final class BatchNeeds {
      */
     private void requireHeapForChanges() {
         if (isLimited) {
-            throw new BatchTooLargeException(coveredBytes);
+            if (changedBytes > limitBytes) {
+                throw new BatchTooLargeException(limitBytes);
+            }
+            coveredBytes = Math.min(limitBytes, changedBytes + SMALL_BYTES);
+            reserveReplayed.accept(coveredBytes);
+            return;
         }
         boolean force = batch.mode().isStreaming(); // a replayed command has already succeeded and cannot be refused
         long needed = heapBytes + changedBytes;

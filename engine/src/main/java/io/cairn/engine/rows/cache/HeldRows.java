@@ -4,6 +4,8 @@ import io.cairn.engine.rows.IndexedCursor;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
 import java.nio.LongBuffer;
 import java.util.Arrays;
@@ -30,9 +32,10 @@ public final class HeldRows implements AutoCloseable {
 
     private static final long DISTANCE_MASK = (1L << DISTANCE_BITS) - 1;
 
-    /** Sorting takes about 32 bytes per row, and may use an eighth of the heap. */
-    private static final long SORTED_ROWS_MAX = HeapLimit.REPAIR_SORT.bytes() / 32;
+    private static final int SORTED_ROW_BYTES = 32;
+    private static final long SORTED_ROWS_MAX = HeapLimit.REPAIR_SORT.bytes() / SORTED_ROW_BYTES;
 
+    private final HeapAccount indexHeap = HeapBudget.PROCESS.open(HeapLimit.REPAIR_INDEX);
     private final RowRing ring;
     private final RowLog log;
     private final long oldest;
@@ -102,12 +105,19 @@ public final class HeldRows implements AutoCloseable {
                 .filter(position -> isWithin(log.key(position), from, to))
                 .limit(SORTED_ROWS_MAX + 1)
                 .toArray();
-        long[] positions = (found.length > SORTED_ROWS_MAX ? LongStream.empty() : Arrays.stream(found))
-                .boxed()
-                .sorted(Comparator.comparing(log::key, Arrays::compareUnsigned))
-                .mapToLong(Long::longValue)
-                .toArray();
+        long[] positions = found.length > SORTED_ROWS_MAX ? new long[0] : sorted(found);
         return new IndexedCursor(positions.length, i -> log.key(positions[i]), i -> row(positions[i]));
+    }
+
+    private long[] sorted(long[] positions) {
+        try (HeapAccount heap = HeapBudget.PROCESS.open(HeapLimit.REPAIR_SORT)) {
+            heap.claim((long) SORTED_ROW_BYTES * positions.length);
+            return Arrays.stream(positions)
+                    .boxed()
+                    .sorted(Comparator.comparing(log::key, Arrays::compareUnsigned))
+                    .mapToLong(Long::longValue)
+                    .toArray();
+        }
     }
 
     /** The positions of the rows that may belong to the collection of a key. Without an index, that is all of them. */
@@ -132,6 +142,7 @@ public final class HeldRows implements AutoCloseable {
     }
 
     private LongBuffer index(int count) {
+        indexHeap.claim((long) Long.BYTES * count);
         LongBuffer entries = LongBuffer.allocate(count);
         elementPositions().limit(count).forEach(position -> entries.put(entry(log.key(position), position - oldest)));
         Arrays.sort(entries.array(), 0, entries.position());
@@ -163,5 +174,6 @@ public final class HeldRows implements AutoCloseable {
     @Override
     public void close() {
         ring.hold(false);
+        indexHeap.close();
     }
 }

@@ -1,5 +1,7 @@
 package io.cairn.server.acl;
 
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.ConfigException;
@@ -34,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class Users {
+public final class Users implements AutoCloseable {
     /** Receives changes to accounts. */
     public interface Listener {
         /** Called when the account has changed. */
@@ -62,6 +64,7 @@ public final class Users {
     private final Account first = Account.unlimited(DEFAULT);
     private final Map<String, Account> accounts = new ConcurrentSkipListMap<>();
     private final List<Listener> listeners = new ArrayList<>();
+    private final HeapAccount heap = HeapBudget.PROCESS.open(HeapLimit.USERS);
     private final Object saving = new Object();
     private final Map<String, Long> bytesByName = new HashMap<>(); // guarded by this
     private long bytes; // sum of bytesByName; guarded by this
@@ -175,6 +178,7 @@ public final class Users {
     private void become(String name, User user) {
         long userBytes = bytes(name, user);
         bytes += userBytes - Objects.requireNonNullElse(bytesByName.put(name, userBytes), 0L);
+        heap.resize(bytes);
         Account account = accounts.get(name);
         if (account == null) {
             accounts.put(name, new Account(name, user));
@@ -264,6 +268,9 @@ public final class Users {
                 && bytes + growth > MAX_BYTES) { // a change that adds no rule, such as "off", is not refused
             throw new AclException("ACL users may take at most " + MAX_BYTES + " bytes of the heap");
         }
+        if (growth >= RULE_BYTES && !heap.tryResize(bytes + growth)) {
+            throw new AclException(heap.storedLimitText());
+        }
         become(name, changed);
         forgetPassword();
     }
@@ -276,6 +283,7 @@ public final class Users {
         }
         account.become(UserDraft.of(known(), false).user());
         bytes -= Objects.requireNonNullElse(bytesByName.remove(name), 0L);
+        heap.resize(bytes);
         listeners.forEach(listener -> listener.gone(account));
         return true;
     }
@@ -358,6 +366,12 @@ public final class Users {
             }
         }
         return lines;
+    }
+
+    /** Returns the heap of the users to the budget. */
+    @Override
+    public void close() {
+        heap.close();
     }
 
     private boolean isPlain(User user) {

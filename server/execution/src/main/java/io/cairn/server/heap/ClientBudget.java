@@ -1,6 +1,8 @@
 package io.cairn.server.heap;
 
 import io.cairn.engine.keyspace.batch.SharedHeap;
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -8,7 +10,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The part of the heap that all clients together may use.
+ * The part of the heap that all clients of one server together may use. They reserve it from the {@link HeapBudget} as
+ * one consumer, so a request may also have to wait for scripts, search, the applier or another server in this JVM.
  *
  * <p>Large requests and replies reserve their memory before it is allocated, and wait until enough is free:
  *
@@ -32,7 +35,7 @@ import java.util.List;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class ClientBudget implements SharedHeap {
+public final class ClientBudget implements SharedHeap, AutoCloseable {
     /** The heap usage of rows. */
     public interface Rows {
         /** Bytes of large values waiting to be flushed to disk. */
@@ -52,6 +55,10 @@ public final class ClientBudget implements SharedHeap {
 
     private long maxBytes;
     private final Rows rows;
+    private final HeapBudget process;
+    private final HeapAccount account;
+    private final HeapAccount dataset;
+    private long unflushedBytes; // when the rows were last asked
     private final List<HeapShare> shares = new ArrayList<>(); // the non-empty shares
     private final Deque<HeapShare> waiting = new ArrayDeque<>();
     private long takenBytes;
@@ -61,7 +68,10 @@ public final class ClientBudget implements SharedHeap {
     private volatile boolean tight;
 
     /** Creates an unused budget of the given size. */
-    public ClientBudget(long maxBytes, Rows rows) {
+    public ClientBudget(HeapBudget process, long maxBytes, Rows rows) {
+        this.process = process;
+        this.account = process.open(HeapLimit.CLIENTS);
+        this.dataset = process.open(HeapLimit.DATASET);
         this.rows = rows;
         resize(maxBytes);
     }
@@ -119,6 +129,7 @@ public final class ClientBudget implements SharedHeap {
             holdings.dismissLargest();
         }
         tight = clients.isTight();
+        account.resize(usageWith(0));
     }
 
     private UnreservedUsage holdingsOf(HeapShare share) {
@@ -130,6 +141,11 @@ public final class ClientBudget implements SharedHeap {
         return waiting.size();
     }
 
+    /** Whether a client or another consumer of the heap is waiting. */
+    public boolean isContended() {
+        return process.hasWaiters() || waiting() > 0;
+    }
+
     /**
      * Extends a reservation.
      *
@@ -139,7 +155,7 @@ public final class ClientBudget implements SharedHeap {
     synchronized boolean take(HeapShare share, long bytes, Runnable later) {
         HeapShare first = waiting.peek();
         boolean isNext = first == null || (share.bytes > 0 && first.bytes == 0);
-        if (isNext && fits(share, bytes)) {
+        if (isNext && reserve(share, bytes)) {
             add(share, bytes);
             return true;
         }
@@ -179,11 +195,17 @@ public final class ClientBudget implements SharedHeap {
      * notice.
      */
     public synchronized void grant() {
-        for (HeapShare next = waiting.peek(); next != null && fits(next, next.wantedBytes); next = waiting.peek()) {
+        unflushedBytes = rows.unflushedLargeRowBytes();
+        dataset.resize(rows.datasetExcessBytes());
+        account.resize(usageWith(0));
+        for (HeapShare next = waiting.peek(); next != null && reserve(next, next.wantedBytes); next = waiting.peek()) {
             waiting.remove();
             add(next, next.wantedBytes);
             next.wantedBytes = 0;
             next.whenGranted.run();
+        }
+        if (waiting.isEmpty()) {
+            account.withdraw();
         }
     }
 
@@ -205,12 +227,28 @@ public final class ClientBudget implements SharedHeap {
         tight = clients.isTight();
     }
 
+    /** Takes the bytes from the budget of the process if they fit into this one. */
+    private boolean reserve(HeapShare share, long bytes) {
+        if (!fits(share, bytes)) {
+            account.withdraw();
+            return false;
+        }
+        return account.requestResize(usageWith(bytes), areOthersWaiting(share));
+    }
+
+    /** Reservations can exceed the budget because they are made ahead of need. Their actual use cannot. */
+    private long usageWith(long moreBytes) {
+        return Math.min(maxBytes, takenBytes + changedBytes + heldBytes() + unflushedBytes + moreBytes);
+    }
+
+    private boolean areOthersWaiting(HeapShare share) {
+        return changedBytes == 0 && shares.stream().allMatch(each -> each == share || each.wantedBytes > 0);
+    }
+
     private boolean fits(HeapShare share, long bytes) {
         boolean isAlone = takenBytes + changedBytes == 0;
         return Math.min(bytes, maxBytes) <= freeBytes() + (isAlone ? heldBytes() : -rows.datasetExcessBytes())
-                || (share.bytes > 0
-                        && changedBytes == 0
-                        && shares.stream().allMatch(each -> each == share || each.wantedBytes > 0));
+                || (share.bytes > 0 && areOthersWaiting(share));
     }
 
     private long freeBytes() {
@@ -221,8 +259,12 @@ public final class ClientBudget implements SharedHeap {
 
     @Override
     public synchronized boolean take(long bytes, boolean anyway) {
-        boolean isThere = anyway || (waiting.isEmpty() && bytes <= freeBytes() - rows.datasetExcessBytes());
+        boolean isThere = anyway
+                || (waiting.isEmpty()
+                        && bytes <= freeBytes() - rows.datasetExcessBytes()
+                        && account.tryResize(usageWith(bytes)));
         changedBytes += isThere ? bytes : 0;
+        account.resize(usageWith(0));
         return isThere;
     }
 
@@ -230,5 +272,12 @@ public final class ClientBudget implements SharedHeap {
     public synchronized void releaseBytes(long bytes) {
         changedBytes -= bytes;
         grant();
+    }
+
+    /** Returns everything to the budget of the process. */
+    @Override
+    public void close() {
+        account.close();
+        dataset.close();
     }
 }

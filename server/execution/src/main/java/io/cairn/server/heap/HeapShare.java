@@ -137,7 +137,7 @@ public final class HeapShare {
      * @param isSending whether the client has sent a partial request
      */
     public boolean isStalled(long nowMillis, boolean isServed, boolean isSending) {
-        boolean blocksOthers = heapBudget.waiting() > 0 || heapBudget.isTight() || isUnauthenticated();
+        boolean blocksOthers = heapBudget.isContended() || heapBudget.isTight() || isUnauthenticated();
         boolean isExcused = isServed
                 || movedBytes >= MIN_MOVED_BYTES
                 || !blocksOthers

@@ -107,7 +107,7 @@ public final class Network implements AutoCloseable {
                             eventLoop,
                             () -> arriving.isAny()
                                     || services.pause().isOn()
-                                    || services.heapBudget().waiting() > 0,
+                                    || services.heapBudget().isContended(),
                             () -> tick(loop, arriving, index));
         }
     }

@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.ack.Dependency;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.types.Libraries;
+import io.cairn.platform.heap.HeapAccount;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.functions.FunctionEngine;
@@ -42,14 +43,14 @@ final class Functions implements FunctionEngine {
     private final Scripts scripts;
     private final Interpreters interpreters;
     private final CompiledLibraries compiled;
-    private final long maxBytes;
+    private final HeapAccount heap;
     private volatile State state = new State(-1, List.of(), 0, Map.of(), true);
 
-    Functions(Scripts scripts, Interpreters interpreters, CompiledLibraries compiled, long maxBytes) {
+    Functions(Scripts scripts, Interpreters interpreters, CompiledLibraries compiled, HeapAccount heap) {
         this.scripts = scripts;
         this.interpreters = interpreters;
         this.compiled = compiled;
-        this.maxBytes = maxBytes;
+        this.heap = heap;
     }
 
     /** The function of that name, or null. */
@@ -118,6 +119,7 @@ final class Functions implements FunctionEngine {
                 isComplete &= !LuaMemory.isShortage(e.reply());
             }
         }
+        heap.resize(compiled.bytes());
         return new State(changes, libraries.stream().map(compiled::shared).toList(), textBytes, found, isComplete);
     }
 
@@ -125,6 +127,7 @@ final class Functions implements FunctionEngine {
     private void retain(Stream<FunctionLibrary> libraries) {
         compiled.retain(libraries.map(FunctionLibrary::name).collect(Collectors.toSet()));
         interpreters.dropStaleLibraries();
+        heap.resize(compiled.bytes());
     }
 
     /**
@@ -175,8 +178,12 @@ final class Functions implements FunctionEngine {
 
     @Override
     public void checkMemory() {
-        if (compiled.bytes() > maxBytes) {
-            throw new CommandException("OOM function libraries may take at most " + maxBytes + " bytes of the heap");
+        if (compiled.bytes() > heap.limitBytes()) {
+            throw new CommandException(
+                    "OOM function libraries may take at most " + heap.limitBytes() + " bytes of the heap");
+        }
+        if (!heap.tryResize(compiled.bytes())) {
+            throw new CommandException("OOM " + heap.storedLimitText());
         }
     }
 

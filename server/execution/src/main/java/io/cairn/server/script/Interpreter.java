@@ -225,13 +225,13 @@ final class Interpreter implements Watch {
         long now = kibibytes();
         int growth = (int) (now - measured);
         measured = now;
-        memory.count(now);
+        memory.settle(now);
         return growth;
     }
 
     /** Removes this interpreter from the memory accounting. */
     void close() {
-        memory.count(0);
+        memory.settle(0);
     }
 
     // ---- periodic callbacks from Lua
@@ -267,6 +267,12 @@ final class Interpreter implements Watch {
             throw new Ended();
         } else if (reason != null) {
             throw new CommandException(reason);
+        }
+        if (!memory.tryReserve()) {
+            if (script != null && script.leaveForHeap()) {
+                throw new Ended();
+            }
+            memory.reserve();
         }
         return LuaMemory.next(bytes);
     }

@@ -72,11 +72,12 @@ record Script(String digest, byte[] text, Prototype code, ScriptFlags flags) {
                     if (memory.refuses(bytes >> 10) != null) {
                         throw new CommandException("OOM the heap is too small to compile this script");
                     }
+                    memory.reserve();
                     return LuaMemory.next(bytes);
                 }
             });
         } finally {
-            memory.count(0);
+            memory.settle(0);
         }
     }
 

@@ -1,5 +1,8 @@
 package io.cairn.server.script;
 
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.command.CommandException;
 import java.util.Arrays;
 import java.util.Collections;
@@ -27,8 +30,8 @@ final class ScriptCache {
     private final Map<String, Script> loaded = new ConcurrentHashMap<>();
     private final Map<String, Evaluated> evaluated = new ConcurrentHashMap<>();
     private final AtomicReferenceArray<Digested> digested = new AtomicReferenceArray<>(DIGESTED);
-    private final long maxLoadedBytes;
-    private final long maxEvaluatedBytes;
+    private final HeapAccount loadedHeap;
+    private final HeapAccount evaluatedHeap;
     private long loadedBytes; // guarded by this
     private long evaluatedBytes; // guarded by this
     private long evicted; // guarded by this
@@ -53,9 +56,9 @@ final class ScriptCache {
         }
     }
 
-    ScriptCache(long maxLoadedBytes, long maxEvaluatedBytes) {
-        this.maxLoadedBytes = maxLoadedBytes;
-        this.maxEvaluatedBytes = maxEvaluatedBytes;
+    ScriptCache(HeapBudget budget) {
+        loadedHeap = budget.open(HeapLimit.LOADED_SCRIPTS);
+        evaluatedHeap = budget.open(HeapLimit.EVALUATED_SCRIPTS);
     }
 
     /** Returns {@link Script#digest}, from a small cache if possible: comparing a text is faster than hashing it. */
@@ -89,14 +92,18 @@ final class ScriptCache {
             return;
         }
         long bytes = bytes(script);
-        if (loadedBytes + bytes > maxLoadedBytes) {
-            throw new CommandException("OOM loaded scripts may take at most " + maxLoadedBytes
+        if (loadedBytes + bytes > loadedHeap.limitBytes()) {
+            throw new CommandException("OOM loaded scripts may take at most " + loadedHeap.limitBytes()
                     + " bytes of the heap. Use SCRIPT FLUSH, and pass values as arguments instead of in the script");
+        }
+        if (!loadedHeap.tryResize(loadedBytes + bytes)) {
+            throw new CommandException("OOM " + loadedHeap.storedLimitText());
         }
         loaded.put(script.digest(), script);
         loadedBytes += bytes;
         if (evaluated.remove(script.digest()) != null) {
             evaluatedBytes -= bytes;
+            evaluatedHeap.resize(evaluatedBytes);
         }
     }
 
@@ -106,11 +113,18 @@ final class ScriptCache {
             return; // another thread was faster
         }
         long bytes = bytes(script);
-        if (bytes > maxEvaluatedBytes) {
+        if (bytes > evaluatedHeap.limitBytes()) {
             evicted++;
             return;
         }
-        while (evaluated.size() >= MAX_EVALUATED || evaluatedBytes + bytes > maxEvaluatedBytes) {
+        while (evaluated.size() >= MAX_EVALUATED
+                || evaluatedBytes + bytes > evaluatedHeap.limitBytes()
+                || !evaluatedHeap.tryResize(evaluatedBytes + bytes)) {
+            if (evaluated.isEmpty()) {
+                evaluatedHeap.resize(0);
+                evicted++;
+                return;
+            }
             Script oldest = Collections.min(evaluated.values(), Comparator.comparingLong(known -> known.used)).script;
             evaluated.remove(oldest.digest());
             evaluatedBytes -= bytes(oldest);
@@ -125,6 +139,8 @@ final class ScriptCache {
         evaluated.clear();
         loadedBytes = 0;
         evaluatedBytes = 0;
+        loadedHeap.resize(0);
+        evaluatedHeap.resize(0);
     }
 
     synchronized int count() {

@@ -1,5 +1,6 @@
 package io.cairn.server.script;
 
+import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.rows.StorageException;
@@ -174,6 +175,18 @@ final class ScriptRun {
     boolean leave() {
         if (!mayRunLong() && abandoned == null) {
             abandoned = WouldBlockException.INSTANCE;
+        }
+        return abandoned != null;
+    }
+
+    /**
+     * Aborts the run, so that it waits for the entire budget of clients without holding locks. Returns false if it has
+     * that budget already, which then makes room for its Lua values.
+     */
+    boolean leaveForHeap() {
+        long maxBytes = batch.settings().maxHeapBytes();
+        if (!leave() && !hasMigrated() && batch.needs().givenBytes() < maxBytes) {
+            abandoned = new WouldBlockException(new BatchNeeds.Heap(maxBytes));
         }
         return abandoned != null;
     }

@@ -6,6 +6,9 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
@@ -29,27 +32,28 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class Scripts {
+public final class Scripts implements AutoCloseable {
     private static final long END_NANOS = 5_000_000_000L;
 
     private final ScriptedCommands commands;
     private final LongSupplier busyMillis;
     private final ScriptCache known;
     private final Functions functions;
+    private final HeapAccount librariesHeap;
     private final Interpreters interpreters;
 
     /**
      * Creates the scripting engine, which calls commands through {@code commands}.
      *
      * @param busyMillis a script that runs longer than this may be killed
-     * @param heapBytes the heap size; loaded scripts may use an eighth of it, EVAL scripts and function libraries a
-     *     sixteenth each
+     * @param budget limits the cached scripts and the function libraries
      */
-    public Scripts(ScriptedCommands commands, LongSupplier busyMillis, boolean hasDeprecatedApi, long heapBytes) {
+    public Scripts(ScriptedCommands commands, LongSupplier busyMillis, boolean hasDeprecatedApi, HeapBudget budget) {
         CompiledLibraries libraries = new CompiledLibraries();
-        this.known = new ScriptCache(heapBytes / 8, heapBytes / 16);
+        this.known = new ScriptCache(budget);
+        this.librariesHeap = budget.open(HeapLimit.FUNCTIONS);
         this.interpreters = new Interpreters(() -> new Interpreter(libraries, hasDeprecatedApi));
-        this.functions = new Functions(this, interpreters, libraries, heapBytes / 16);
+        this.functions = new Functions(this, interpreters, libraries, librariesHeap);
         this.commands = commands;
         this.busyMillis = busyMillis;
     }
@@ -247,6 +251,13 @@ public final class Scripts {
             }
             LockSupport.parkNanos(this, 1_000_000);
         }
+    }
+
+    /** Returns all heap to the budget. No script may be running. */
+    @Override
+    public void close() {
+        flush();
+        librariesHeap.close();
     }
 
     /** Whether the batch with this lock owner ID is running a script beyond the busy threshold. */

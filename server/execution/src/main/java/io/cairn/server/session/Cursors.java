@@ -1,5 +1,6 @@
 package io.cairn.server.session;
 
+import io.cairn.platform.heap.HeapLimit;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -22,6 +23,8 @@ public final class Cursors {
     private static final long END = 1L << 53;
     private static final int PLACES_MAX = 1 << 16;
     private static final long KEY_BYTES_MAX = 16 << 20;
+    private static final int PLACE_BYTES = 128;
+    private static final long BYTES_MAX = HeapLimit.SCAN_CURSORS.bytes();
 
     private record Place(int db, byte[] lastKey, long before) {}
 
@@ -51,11 +54,17 @@ public final class Cursors {
         places.put(cursor, new Place(db, lastKey, from));
         keyBytes += lastKey.length;
         Iterator<Place> eldest = places.values().iterator();
-        while (places.size() > PLACES_MAX || (keyBytes > KEY_BYTES_MAX && places.size() > 1)) {
+        while (places.size() > 1 && isOverfull()) {
             keyBytes -= eldest.next().lastKey().length;
             eldest.remove();
         }
         return cursor;
+    }
+
+    private boolean isOverfull() {
+        return places.size() > PLACES_MAX
+                || keyBytes > KEY_BYTES_MAX
+                || keyBytes + (long) PLACE_BYTES * places.size() > BYTES_MAX;
     }
 
     private void forget(long cursor) {

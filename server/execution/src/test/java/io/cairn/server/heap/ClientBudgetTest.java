@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.heap.HeapBudget;
 import io.cairn.testing.Seeded;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,17 +17,18 @@ class ClientBudgetTest {
     private long unflushed;
     private long staying;
     private long nowMillis = 50_000;
-    private final ClientBudget heapBudget = new ClientBudget(MAX_COUNT, new ClientBudget.Rows() {
-        @Override
-        public long unflushedLargeRowBytes() {
-            return unflushed;
-        }
+    private final ClientBudget heapBudget =
+            new ClientBudget(new HeapBudget(1 << 30), MAX_COUNT, new ClientBudget.Rows() {
+                @Override
+                public long unflushedLargeRowBytes() {
+                    return unflushed;
+                }
 
-        @Override
-        public long datasetExcessBytes() {
-            return staying;
-        }
-    });
+                @Override
+                public long datasetExcessBytes() {
+                    return staying;
+                }
+            });
     private final List<String> grant = new ArrayList<>();
 
     private HeapShare take(String name, long bytes) {
@@ -39,6 +41,24 @@ class ClientBudgetTest {
         if (share.take(bytes, () -> grant.add(name))) {
             grant.add(name);
         }
+    }
+
+    @Test
+    void serversInOneProcessWaitForEachOther() {
+        HeapBudget process = new HeapBudget(816 << 20);
+        ClientBudget one = new ClientBudget(process, 400 << 20, new ClientBudget.Rows() {});
+        ClientBudget other = new ClientBudget(process, 400 << 20, new ClientBudget.Rows() {});
+        HeapShare second = new HeapShare(other, () -> {});
+        take(new HeapShare(one, () -> {}), "first", 400 << 20);
+        take(second, "second", 400 << 20);
+        assertEquals(List.of("first"), grant);
+        assertTrue(one.isContended());
+        one.close();
+        other.grant();
+        assertEquals(List.of("first", "second"), grant);
+        second.keep(0);
+        assertEquals(0, process.reservedBytes());
+        assertFalse(other.isContended());
     }
 
     @Test

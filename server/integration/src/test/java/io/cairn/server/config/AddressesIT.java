@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.testing.peer.Await;
@@ -104,7 +105,7 @@ final class AddressesIT {
             assertEquals(OK, wire.call("CONFIG", "SET", "maxmemory-clients", "100mb"));
             assertTrue(wire.call("INFO", "stats").contains("\r\nclients_heap_max:104857600\r\n"));
             assertEquals(OK, wire.call("CONFIG", "SET", "maxmemory-clients", "10%"));
-            long share = Runtime.getRuntime().maxMemory() / 100 * 10;
+            long share = HeapLimit.heapBytes() / 100 * 10;
             assertTrue(wire.call("INFO", "stats").contains("\r\nclients_heap_max:" + share + "\r\n"));
         }
     }

@@ -17,6 +17,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.platform.files.FsDirectory;
+import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.acl.Account;
 import io.cairn.server.blocking.Waiters;
@@ -470,7 +471,7 @@ final class FailedCommitIT {
                     ReplicationOrder.NONE,
                     new Sessions(),
                     open,
-                    new ClientBudget(1 << 20, new ClientBudget.Rows() {}));
+                    new ClientBudget(new HeapBudget(1 << 30), 1 << 20, new ClientBudget.Rows() {}));
             Tls tls = Tls.follow(new Configuration());
             try (Network network =
                     new Network(services, Transport.of("auto"), 1, new NetworkOptions(16, () -> 0), tls)) {

@@ -3,6 +3,7 @@ package io.cairn.server.replay;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.replay.CommandExecutor;
+import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.cluster.client.Succession;
 import io.cairn.server.command.Call;
@@ -112,7 +113,7 @@ public final class FileCommands {
                 new ScriptCalls(context, new Unrestricted(), calls, () -> Objects.requireNonNull(tableRef.get())),
                 () -> NEVER_BUSY_MILLIS,
                 true, // The server that wrote the file accepted its scripts, so no limit applies here.
-                Long.MAX_VALUE);
+                new HeapBudget(Long.MAX_VALUE));
         List<Command> commands = new ArrayList<>(streamCommands.apply(scripts.functions()));
         commands.addAll(new ScriptCommands(scripts).commands());
         for (String name : IGNORED) {

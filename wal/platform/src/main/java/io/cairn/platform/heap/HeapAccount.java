@@ -12,6 +12,9 @@ package io.cairn.platform.heap;
  * <p><i>Thread-safe.</i>
  */
 public final class HeapAccount implements AutoCloseable {
+    /** How long work that must proceed waits. A client that does not read its reply is disconnected within this time. */
+    public static final long CLAIM_MILLIS = 12_000;
+
     final HeapLimit consumer;
     private final HeapBudget budget;
     private final long limitBytes;
@@ -63,6 +66,13 @@ public final class HeapAccount implements AutoCloseable {
         return !isSignificant(totalBytes) || budget.await(this, totalBytes, timeoutMillis);
     }
 
+    /** Changes the reservation for work that must proceed. It waits for the others first, but not indefinitely. */
+    public void claim(long totalBytes) {
+        if (!awaitResize(totalBytes, CLAIM_MILLIS)) {
+            resize(totalBytes);
+        }
+    }
+
     /**
      * Like {@link #awaitResize}, for a caller that must not block. If it returns false, the account keeps its position
      * in the queue, and the caller must repeat the request periodically or {@linkplain #withdraw withdraw} it.
@@ -78,6 +88,12 @@ public final class HeapAccount implements AutoCloseable {
         if (isWaiting) {
             budget.withdraw(this);
         }
+    }
+
+    /** Returns why a stored object was refused, for an error reply. */
+    public String storedLimitText() {
+        return "scripts, function libraries, ACL users and search cursors together may take at most "
+                + budget.maxStoredBytes() + " bytes of the heap";
     }
 
     private boolean isSignificant(long totalBytes) {

@@ -12,11 +12,11 @@ import java.util.concurrent.TimeUnit;
  * <ul>
  *   <li>A reservation is granted if it fits beside all others and beside the requests that have waited longer.
  *   <li>A consumer is <em>blocked</em> if it releases nothing until its request is granted. One blocked consumer at a
- *       time may exceed the budget: up to {@link #maxSingleBytes} in total, or by any amount if waiting cannot help,
+ *       time may exceed the budget: up to 3/4 of the spare heap, or by any amount if waiting cannot help,
  *       because the other consumers are blocked too or hold little. A consumer that is alone is therefore limited only
  *       by its {@link HeapLimit}, and waiting for the budget alone cannot deadlock.
  *   <li>Stored objects, such as scripts and users, grow in small steps, and no load makes them fail. Together they are
- *       limited to half of the budget.
+ *       limited to a quarter of the spare heap, but each kind can always have an eighth of its own limit.
  *   <li>Work that must proceed, such as applying the WAL, may overdraw the budget. The others then wait for it.
  * </ul>
  *
@@ -72,7 +72,7 @@ public final class HeapBudget {
 
     /** Returns the limit for all stored objects together. */
     public long maxStoredBytes() {
-        return capacityBytes / 2;
+        return HeapLimit.spareBytes(heapBytes) / 4;
     }
 
     /** Returns the sum of all reservations. */
@@ -106,15 +106,20 @@ public final class HeapBudget {
     }
 
     synchronized boolean trySet(HeapAccount account, long bytes) {
-        long more = bytes - account.bytes;
-        boolean isGranted = more <= 0
-                || (account.consumer.kind() == Kind.STORED
-                        ? storedBytes + more <= maxStoredBytes()
-                        : reservedBytes + wantedBefore(account) + more <= capacityBytes);
+        boolean isGranted = bytes <= account.bytes || fits(account, bytes);
         if (isGranted) {
             set(account, bytes);
         }
         return isGranted;
+    }
+
+    private boolean fits(HeapAccount account, long bytes) {
+        if (account.consumer.kind() == Kind.STORED) {
+            return storedBytes - account.bytes + bytes <= maxStoredBytes() || bytes <= account.limitBytes() / 8;
+        }
+        long otherBytes = reservedBytes - account.bytes + wantedBefore(account);
+        boolean isAlone = otherBytes <= littleBytes / 8;
+        return isAlone || otherBytes + bytes <= capacityBytes;
     }
 
     private long wantedBefore(HeapAccount account) {

@@ -28,6 +28,8 @@ public enum HeapLimit {
     PENDING_KEYS(Kind.FIXED, ofSpare(1, 32)),
     /** The queue of active expiry. */
     EXPIRY_QUEUE(Kind.FIXED, ofSpare(1, 32).atMostMib(32)),
+    /** The positions of SCAN cursors. */
+    SCAN_CURSORS(Kind.FIXED, ofSpare(1, 32).atMostMib(24)),
     /** The ranges that are known to be empty, in all column families. */
     GAPS(Kind.FIXED, ofSpare(3, 128).atMostMib(24)),
 
@@ -54,11 +56,11 @@ public enum HeapLimit {
     /** The code of function libraries. */
     FUNCTIONS(Kind.STORED, ofHeap(1, 16)),
     /** The Lua values of idle interpreters, such as the variables of function libraries. */
-    IDLE_INTERPRETERS(Kind.STORED, ofHeap(1, 4)),
+    IDLE_INTERPRETERS(Kind.RESIDENT, ofHeap(1, 4)),
     /** ACL users. */
     USERS(Kind.STORED, ofHeap(1, 8)),
     /** The data of {@code engine memory}. */
-    DATASET(Kind.DATASET, ofHeap(3, 4)),
+    DATASET(Kind.RESIDENT, ofHeap(3, 4)),
 
     // ---- consumers of the budget in search
 
@@ -121,8 +123,8 @@ public enum HeapLimit {
         TEMPORARY,
         /** Reserved until a client deletes something, so others cannot wait for it. */
         STORED,
-        /** Like {@link #STORED}, but limited only by {@code maxmemory}. */
-        DATASET,
+        /** Like {@link #STORED}, but only recorded, and not part of the limit for stored objects. */
+        RESIDENT,
         /** A size at which an operation changes its method. It sets no heap aside. */
         THRESHOLD
     }

@@ -1,6 +1,7 @@
 package io.cairn.server.search.request;
 
 import io.cairn.engine.entry.IndexDefinition;
+import io.cairn.platform.heap.HeapAccount;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.search.aggregate.Aggregation;
@@ -44,11 +45,11 @@ final class Cursors {
     private final Map<Long, Cursor> byId = new HashMap<>();
     private final SecureRandom random = new SecureRandom();
     private final Clock clock;
-    private final long maxBytes;
+    private final HeapAccount heap;
 
-    Cursors(Clock clock, long maxBytes) {
+    Cursors(Clock clock, HeapAccount heap) {
         this.clock = clock;
-        this.maxBytes = maxBytes;
+        this.heap = heap;
     }
 
     /**
@@ -61,9 +62,12 @@ final class Cursors {
             throw new CommandException("Too many cursors allocated for index");
         }
         long bytes = aggregation.heapBytes() + planBytes + OVERHEAD_BYTES;
-        if (bytes + byId.values().stream().mapToLong(cursor -> cursor.heapBytes).sum() > maxBytes) {
+        if (bytes + heapBytes() > heap.limitBytes()) {
             throw new CommandException(
-                    "OOM heap budget exceeded: all cursors together are limited to " + maxBytes + " bytes");
+                    "OOM heap budget exceeded: all cursors together are limited to " + heap.limitBytes() + " bytes");
+        }
+        if (!heap.tryResize(bytes + heapBytes())) {
+            throw new CommandException("OOM " + heap.storedLimitText());
         }
         long id;
         do {
@@ -92,11 +96,17 @@ final class Cursors {
         cursor.isBusy = false;
         cursor.usedNanos = clock.monotonicNanos();
         cursor.heapBytes = cursor.aggregation.heapBytes() + cursor.fixedBytes;
+        heap.resize(heapBytes());
+    }
+
+    private long heapBytes() {
+        return byId.values().stream().mapToLong(cursor -> cursor.heapBytes).sum();
     }
 
     void close(Cursor cursor) {
         synchronized (this) {
             byId.remove(cursor.id);
+            heap.resize(heapBytes());
         }
         cursor.aggregation.close();
     }

@@ -5,7 +5,8 @@ import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.entry.IndexSchema;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.rows.WouldBlockException;
-import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Numbers;
@@ -43,9 +44,6 @@ public final class Queries implements SearchEngine, AutoCloseable {
     /** The heap of a parsed query or expression, per byte of its text. */
     private static final int SYNTAX_FACTOR = 40;
 
-    /** Cursors may hold one part in this many of the heap. */
-    private static final int CURSOR_SHARE = 8;
-
     private final Indexes indexes;
     private final LongSupplier timeoutMillis;
     private final IntSupplier defaultDialect;
@@ -57,7 +55,7 @@ public final class Queries implements SearchEngine, AutoCloseable {
         this.indexes = indexes;
         this.timeoutMillis = timeoutMillis;
         this.defaultDialect = defaultDialect;
-        this.cursors = new Cursors(context.clock(), MemoryBudget.spareHeapBytes() / CURSOR_SHARE);
+        this.cursors = new Cursors(context.clock(), HeapBudget.PROCESS.open(HeapLimit.SEARCH_CURSORS));
     }
 
     @Override
