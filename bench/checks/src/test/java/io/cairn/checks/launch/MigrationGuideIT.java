@@ -26,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 class MigrationGuideIT {
     private static final String PAGE = "docs/migration.md";
     private static final List<String> SINGLE_SERVER = List.of(
-            "Before you begin",
             "Know the size",
             "Migrate by replication",
             "Migrate from files",
@@ -57,10 +56,6 @@ class MigrationGuideIT {
         examples.run("redis-server --dir /var/lib/redis " + options);
     }
 
-    private void awaitOnlineReplica(int port) throws IOException {
-        awaitText("state=online", () -> examples.run("redis-cli -p " + port + " info replication"));
-    }
-
     @Test
     void everySectionWithCommandsIsRun() throws IOException {
         assertEquals(
@@ -73,16 +68,13 @@ class MigrationGuideIT {
 
     @Test
     void movesOneServerInEachWayAndBack() throws IOException {
-        startRedis("");
+        startRedis("--repl-diskless-sync-delay 0");
         examples.run("redis-cli set trail:1 north");
-        examples.substitute("timeout 10000", "timeout " + Await.PATIENCE_MILLIS); // the machine may stall
-        examples.before("failover to 127.0.0.1 7000", () -> awaitOnlineReplica(6379));
+        examples.substitute("--cut-over", "--cut-over --max-pause " + Await.PATIENCE_MILLIS); // the machine may stall
         examples.before("shutdown save", () -> removeCairn("replicated"));
         examples.before("cairn load", () -> removeCairn("copied"));
-        examples.before("-p 6379 replicaof", () -> startRedis(""));
-        examples.before("failover to 127.0.0.1 6379", () -> awaitOnlineReplica(7000));
+        examples.before("127.0.0.1:7000 127.0.0.1:6379", () -> startRedis("--dbfilename empty.rdb"));
         examples.before("-p 7000 save", () -> {
-            awaitText("master_failover_state:no-failover", () -> examples.run("redis-cli -p 7000 info"));
             examples.stop(6379);
             examples.run("redis-cli -p 7000 replicaof no one");
         });
@@ -134,9 +126,8 @@ class MigrationGuideIT {
             client.succeed("SET", "counter", 0);
             CompletableFuture<Long> acknowledged =
                     CompletableFuture.supplyAsync(() -> writeUntilRefused(client), task -> new Thread(task).start());
-            examples.substitute("timeout 10000", "timeout " + Await.PATIENCE_MILLIS);
-            examples.before("failover to", () -> awaitOnlineReplica(6379));
-            examples.runSections(PAGE, List.of("Before you begin", "Know the size", "Migrate by replication"));
+            examples.substitute("--cut-over", "--cut-over --max-pause " + Await.PATIENCE_MILLIS);
+            examples.runSections(PAGE, List.of("Know the size", "Migrate by replication"));
             long count = acknowledged.join();
             assertTrue(count > 0);
             awaitText("master_link_status:up", () -> examples.run("redis-cli info replication"));

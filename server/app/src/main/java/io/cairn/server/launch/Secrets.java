@@ -38,7 +38,7 @@ public final class Secrets {
                 hides = true;
                 isValue = word.length() == 2;
             }
-            hidden.set(i, hides || word.equals(HIDDEN));
+            hidden.set(i, hides || word.equals(HIDDEN) || word.matches("(?is)(redis|valkey)s?://.*@.*"));
         }
         return hidden;
     }

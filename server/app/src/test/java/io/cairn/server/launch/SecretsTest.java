@@ -27,6 +27,7 @@ class SecretsTest {
         assertEquals("{2, 3, 4, 5}", hidden("--port 1 --user bob on >secret --port 2"));
         assertEquals("{1, 2, 3, 4, 5, 6}", hidden("status -a --secret -asecret -u redis://:x@h --pass=x --json"));
         assertEquals("{1}", hidden("--dir (hidden)"));
+        assertEquals("{1}", hidden("migrate rediss://:x@h:1 redis://h:2"));
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.cairn.server.cli;
 
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.server.backup.tool.BackupTool;
+import io.cairn.server.cutover.MigrateTool;
 import io.cairn.server.inspect.CheckCommand;
 import io.cairn.server.inspect.LogCommand;
 import io.cairn.server.join.CheckMembersCommand;
@@ -92,6 +93,7 @@ public final class Cairn {
         all.add(new CommandLine(new LogCommand(console)));
         all.add(BackupTool.commands(console, steps));
         all.add(new CommandLine(new LoadTool(console, steps)));
+        all.add(new CommandLine(new MigrateTool(console)));
         all.add(RdbCommand.commands(console));
         all.add(GroupCreateCommand.commands(console));
         all.add(ClusterCommand.command(console));

@@ -42,8 +42,6 @@ import picocli.CommandLine.TypeConversionException;
         })
 @Examples({"cairn group create 127.0.0.1:7000 127.0.0.1:7001 127.0.0.1:7002"})
 public final class GroupCreateCommand implements Callable<Integer> {
-    private static final int MIN_VOTERS = 3;
-
     private final Console console;
 
     @Parameters(paramLabel = "HOST:PORT", arity = "2..*", description = "All nodes, each with its port or tls-port")
@@ -84,20 +82,7 @@ public final class GroupCreateCommand implements Callable<Integer> {
         }
         login.timeout(Rounds.REPLY_MILLIS);
         rounds.repeat(console, () -> checkSettings(layout));
-        rounds.repeat(console, () -> {
-            ClusterJoin join = new ClusterJoin(layout, login, change -> {});
-            new GroupBootstrap(layout, join).bootstrapIfNew(true);
-            join.joinAll();
-            List<NodeView> all = join.survey().all();
-            for (NodeView node : all) {
-                CreateCommand.requireServing(node, node.hasSlots() ? all.size() - 1 : 0);
-            }
-            CreateCommand.requireMemberElections(all);
-            all.forEach(node -> console.line("%s %s", node.hasSlots() ? "primary" : "replica", node.address()));
-        });
-        if (nodes.size() < MIN_VOTERS) {
-            console.say("warning: a group fails over by itself only with three nodes");
-        }
+        new GroupSetup(layout, login, rounds, console).create();
         return ExitStatus.SUCCESS;
     }
 

@@ -29,6 +29,12 @@ final class Rounds {
             description = "How long to wait for the nodes; 0 for no limit. Default: 60")
     private long timeoutSeconds = 60;
 
+    Rounds() {}
+
+    Rounds(long timeoutSeconds) {
+        this.timeoutSeconds = timeoutSeconds;
+    }
+
     /** One attempt. It throws a {@link Pending} or another transient failure if it must be repeated. */
     interface Round {
         void run() throws IOException, InterruptedException;

@@ -40,6 +40,28 @@ public final class Login {
         }
     }
 
+    /** A copy for one of several servers. As in redis-cli, {@code --tls} also applies to a redis:// URI. */
+    Login with(ServerUri uri) throws IOException {
+        if (uri.password() == null) {
+            credentials(); // asks for the password only once
+        }
+        Login copy = new Login();
+        copy.user = uri.password() == null ? user : null;
+        copy.password = password;
+        copy.tls = uri.isSecure() || isSecure() ? tls.enabled() : new TlsOptions();
+        copy.timeoutMillis = timeoutMillis;
+        copy.apply(uri);
+        return copy;
+    }
+
+    boolean isSecure() {
+        return tls.isEnabled();
+    }
+
+    ServerSession connectWithoutLogin(String host, int port) throws IOException {
+        return ServerSession.open(host, port, tls, List.of(), timeoutMillis);
+    }
+
     /** Limits the wait for each reply on new connections, including the login. By default there is no limit. */
     public void timeout(long millis) {
         timeoutMillis = millis;

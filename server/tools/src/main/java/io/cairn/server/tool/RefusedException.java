@@ -13,8 +13,17 @@ public final class RefusedException extends IOException {
     private final String error;
 
     RefusedException(String error) {
-        super("the server replied: " + error + remedy(error));
+        this("the server", error);
+    }
+
+    private RefusedException(String server, String error) {
+        super(server + " replied: " + error + remedy(error));
         this.error = error;
+    }
+
+    /** The same refusal with a message that names the server. */
+    public RefusedException from(String server) {
+        return new RefusedException(server, error);
     }
 
     private static String remedy(String error) {

@@ -6,6 +6,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /**
  * The connection options of redis-cli. Once they are parsed, any thread may connect.
@@ -53,6 +54,44 @@ public final class ServerAddress {
         server.port = port;
         server.login = login;
         return server;
+    }
+
+    /**
+     * Selects one of several servers by {@code HOST:PORT}, or by a URI whose parts override the login.
+     *
+     * @throws TypeConversionException if the text is neither; it is not quoted, because it may contain a password
+     */
+    public static ServerAddress parse(String text, Login login) throws IOException {
+        boolean isUri = text.contains("://");
+        if (isUri || text.matches("[^@/]+:[0-9]+")) {
+            ServerUri uri = ServerUri.parse(isUri ? text : "redis://" + text);
+            String host = uri.host();
+            Integer port = uri.port();
+            if (host != null && port != null) {
+                return of(host, port, isUri ? login.with(uri) : login);
+            }
+        }
+        throw new TypeConversionException("expected HOST:PORT or redis://[[USER:]PASSWORD@]HOST:PORT");
+    }
+
+    /** The value of {@code --port}. */
+    public int port() {
+        return port;
+    }
+
+    /** The credentials and TLS options. */
+    public Login login() {
+        return login;
+    }
+
+    /** Whether connections use TLS. */
+    public boolean isSecure() {
+        return login.isSecure();
+    }
+
+    /** Connects to the host and port, and leaves the login to the caller. */
+    public ServerSession connectWithoutLogin() throws IOException {
+        return login.connectWithoutLogin(host, port);
     }
 
     /** The value of {@code --host}. */

@@ -42,6 +42,23 @@ final class TlsOptions {
         isEnabled = true;
     }
 
+    boolean isEnabled() {
+        return isEnabled;
+    }
+
+    /** A copy with the same certificates that is enabled. */
+    TlsOptions enabled() {
+        TlsOptions copy = new TlsOptions();
+        copy.isEnabled = true;
+        copy.caFile = caFile;
+        copy.caDirectory = caDirectory;
+        copy.certificate = certificate;
+        copy.key = key;
+        copy.serverName = serverName;
+        copy.isInsecure = isInsecure;
+        return copy;
+    }
+
     synchronized void reload() {
         context = null;
     }

@@ -32,10 +32,11 @@ public record Report(
      * @param memoryBudgetBytes the least {@code memory-budget}, without room for hot data
      * @param databases the least value of that directive
      */
-    record Estimate(
+    public record Estimate(
             long diskBytes, long diskToProvideBytes, long filterAndIndexBytes, long memoryBudgetBytes, int databases) {}
 
-    record Type(String type, long keys, long bytes) {}
+    /** The keys of one type. */
+    public record Type(String type, long keys, long bytes) {}
 
     /**
      * The keys whose names begin with some segments.
@@ -48,5 +49,5 @@ public record Report(
     record LargeKey(int db, String key, String type, long elements, long bytes) {}
 
     /** The keys that would fail a load for one reason, with the first of them as an example. */
-    record Unloadable(String reason, long keys, int exampleDb, String exampleKey, String remedy) {}
+    public record Unloadable(String reason, long keys, int exampleDb, String exampleKey, String remedy) {}
 }

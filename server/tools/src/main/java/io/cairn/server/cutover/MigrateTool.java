@@ -1,0 +1,236 @@
+package io.cairn.server.cutover;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.cairn.server.tool.Console;
+import io.cairn.server.tool.Examples;
+import io.cairn.server.tool.ExitStatus;
+import io.cairn.server.tool.Interruption;
+import io.cairn.server.tool.Login;
+import io.cairn.server.tool.ProgressLine;
+import io.cairn.server.tool.ServerAddress;
+import io.cairn.server.tool.ToolException;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+import picocli.CommandLine.TypeConversionException;
+
+/**
+ * {@code cairn migrate}.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+@Command(
+        name = "migrate",
+        description = {
+            "Moves a running Redis or Valkey to a Cairn node or group, or one Cairn node back.",
+            "It checks the servers, copies the data by replication, and asks before it cuts over. The source then becomes"
+                    + " a replica of the first target, and no acknowledged write is lost."
+        },
+        footer = {
+            "",
+            "The servers must reach each other at the given addresses. An address with a login of its own has the form"
+                    + " redis://[[USER:]PASSWORD@]HOST:PORT, or rediss://... for TLS. The nodes of a group share one login.",
+            "",
+            "It is safe to repeat: the command completes an interrupted run.",
+            "",
+            "See docs/migration.md."
+        },
+        exitCodeList = "3:A check found a problem")
+@Examples({
+    "cairn migrate --check 127.0.0.1:6379 127.0.0.1:7000",
+    "cairn migrate 127.0.0.1:6379 127.0.0.1:7000",
+    "cairn migrate --cut-over 127.0.0.1:6379 127.0.0.1:7000 127.0.0.1:7001 127.0.0.1:7002"
+})
+public final class MigrateTool implements Callable<Integer> {
+    private static final int ATTEMPTS = 3;
+
+    private final Console console;
+    private final Participant.Observer observer;
+    private final @Nullable InputStream terminal;
+
+    @Parameters(index = "0", paramLabel = "SOURCE", description = "The current primary, as HOST:PORT")
+    private String source = "";
+
+    @Parameters(
+            index = "1..*",
+            arity = "1..*",
+            paramLabel = "TARGET",
+            description = "An empty server, or the nodes of a group that has yet to be created")
+    private List<String> targets = List.of();
+
+    @Option(names = "--check", description = "Only check the servers, and change nothing")
+    private boolean onlyChecks;
+
+    @Option(names = "--cut-over", description = "Cut over without asking, as soon as the targets have caught up")
+    private boolean cutsOver;
+
+    @Option(
+            names = "--no-scan",
+            description = "Do not check types and space, for which the source sends an extra snapshot")
+    private boolean skipsScan;
+
+    @Option(
+            names = "--max-pause",
+            paramLabel = "MILLISECONDS",
+            description = "Resume the writes if the target has not caught up after this pause. Default: 1000")
+    private int maxPauseMillis = 1000;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "SECONDS",
+            description = "How long to wait for a reply or a replication link. Default: 60")
+    private int timeoutSeconds = 60;
+
+    @Mixin
+    private Login login = new Login();
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    /** Creates the command. */
+    public MigrateTool(Console console) {
+        this(console, Participant.Observer.NONE, ProgressLine.isTerminal() ? System.in : null);
+    }
+
+    /** @param terminal where the confirmation is read, or null if nobody can be asked */
+    MigrateTool(Console console, Participant.Observer observer, @Nullable InputStream terminal) {
+        this.console = console;
+        this.observer = observer;
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        try (Move move = parse()) {
+            CutOver cutOver = new CutOver(move, console);
+            if (move.source().state().isFenced() || move.source().follows(move.successor())) {
+                if (onlyChecks) {
+                    console.line(
+                            "problem: %s has already been demoted; omit --check to complete the migration",
+                            move.source());
+                    return ExitStatus.PROBLEM_FOUND;
+                }
+                if (uninterrupted(cutOver::resume)) {
+                    return finish(move, cutOver);
+                }
+                console.say("the interrupted cut-over was abandoned, and " + move.source() + " is the primary again");
+            }
+            return migrate(move, cutOver);
+        }
+    }
+
+    private int migrate(Move move, CutOver cutOver) throws IOException, InterruptedException {
+        Checks checks = new Checks(move, console);
+        // A Cairn replica reports by itself what it cannot load.
+        boolean isAttached = move.successor().isCairn() && move.successor().follows(move.source());
+        if (!checks.pass(!skipsScan && (onlyChecks || !isAttached))) {
+            return ExitStatus.PROBLEM_FOUND;
+        }
+        console.line("the checks have passed");
+        if (onlyChecks) {
+            return ExitStatus.SUCCESS;
+        }
+        if (!checks.pass(false)) { // a target may have been written to during the scan
+            return ExitStatus.PROBLEM_FOUND;
+        }
+        if (move.isToGroup()) {
+            move.group(console).introduce();
+        }
+        new Copy(move, console).run();
+        console.line("%s has caught up", move.successor());
+        move.close(); // idle connections could time out
+        if (!cutsOver && !isConfirmed(move)) {
+            console.line("%s is still the primary; to switch, repeat this command with --cut-over", move.source());
+            return ExitStatus.SUCCESS;
+        }
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            if (!checks.pass(false)) { // hours may have passed
+                return ExitStatus.PROBLEM_FOUND;
+            }
+            new Copy(move, console).run();
+            if (uninterrupted(cutOver::attempt)) {
+                return finish(move, cutOver);
+            }
+            console.say(move.successor() + " did not catch up within " + maxPauseMillis
+                    + " ms, so the writes were resumed");
+        }
+        throw new ToolException(move.source() + " is still the primary", "slow down the writers, or raise --max-pause");
+    }
+
+    private int finish(Move move, CutOver cutOver) throws IOException, InterruptedException {
+        console.line(
+                move.isToGroup()
+                        ? "the group has taken over; point the clients at the primary port of any node"
+                        : move.successor() + " is the primary; point the clients at it");
+        cutOver.finish();
+        return ExitStatus.SUCCESS;
+    }
+
+    private Move parse() throws IOException {
+        if (onlyChecks && cutsOver) {
+            throw new ParameterException(spec.commandLine(), "give either --check or --cut-over");
+        }
+        if (maxPauseMillis < 1 || timeoutSeconds < 1) {
+            throw new ParameterException(spec.commandLine(), "--max-pause and --timeout must be positive");
+        }
+        long timeoutMillis = TimeUnit.SECONDS.toMillis(timeoutSeconds);
+        login.timeout(timeoutMillis);
+        try {
+            List<Participant> nodes = new ArrayList<>();
+            for (String target : targets) {
+                nodes.add(new Participant(ServerAddress.parse(target, login), observer));
+            }
+            return new Move(
+                    new Participant(ServerAddress.parse(source, login), observer),
+                    nodes,
+                    maxPauseMillis,
+                    timeoutMillis);
+        } catch (TypeConversionException e) {
+            throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+        }
+    }
+
+    private boolean isConfirmed(Move move) throws IOException {
+        if (terminal == null) {
+            return false;
+        }
+        console.messages().print("Cut over now? " + move.source() + " will refuse writes from then on. [y/N] ");
+        console.messages().flush();
+        String answer = new BufferedReader(new InputStreamReader(terminal, UTF_8)).readLine();
+        return answer != null && answer.strip().matches("(?i)y|yes");
+    }
+
+    private interface Steps {
+        boolean run() throws IOException, InterruptedException;
+    }
+
+    /** Delays the exit after Ctrl-C or SIGTERM, which could otherwise leave no primary. */
+    private boolean uninterrupted(Steps steps) throws IOException, InterruptedException {
+        Semaphore done = new Semaphore(0);
+        Interruption interruption = Interruption.runs(() -> {
+            console.say("interrupted; ending the pause first. Repeat this command to complete the migration");
+            done.acquireUninterruptibly();
+        });
+        try {
+            return steps.run();
+        } finally {
+            done.release();
+            interruption.close();
+        }
+    }
+}

@@ -1,0 +1,141 @@
+package io.cairn.server.cutover;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.cairn.server.tool.InfoFields;
+import io.cairn.server.tool.RefusedException;
+import io.cairn.server.tool.ServerAddress;
+import io.cairn.server.tool.ServerSession;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A server that takes part in a migration. After a connection has failed, the next command opens a new one. */
+final class Participant implements Closeable {
+    /** Sees each command that changes a server, so that tests can inject faults. */
+    interface Observer {
+        Observer NONE = event -> {};
+
+        /** @param event {@code before} or {@code after}, the address, and the command */
+        void at(String event) throws IOException;
+    }
+
+    private interface Request<T> {
+        T on(ServerSession session) throws IOException;
+    }
+
+    private final ServerAddress address;
+    private final Observer observer;
+    private @Nullable ServerSession session;
+
+    Participant(ServerAddress address, Observer observer) {
+        this.address = address;
+        this.observer = observer;
+    }
+
+    ServerAddress address() {
+        return address;
+    }
+
+    /** Runs a command whose reply is a string or an integer. */
+    String call(String... command) throws IOException {
+        return request(open -> open.call(command));
+    }
+
+    /** Runs a command whose reply is an array. */
+    List<Object> list(String... command) throws IOException {
+        return request(open -> {
+            open.send(command);
+            return open.receiveAll();
+        });
+    }
+
+    /** Runs a command that changes the server. */
+    void change(String... command) throws IOException {
+        String event = this + " " + String.join(" ", command);
+        observer.at("before " + event);
+        call(command);
+        observer.at("after " + event);
+    }
+
+    void follow(Participant primary) throws IOException {
+        change("REPLICAOF", primary.address.host(), Integer.toString(primary.address.port()));
+    }
+
+    InfoFields info(String section) throws IOException {
+        return InfoFields.parse(call("INFO", section));
+    }
+
+    ReplicationState state() throws IOException {
+        return new ReplicationState(info("replication"));
+    }
+
+    /** Whether this is a replica of the other server, which it may know under another host name. */
+    boolean follows(Participant primary) throws IOException {
+        ReplicationState own = state();
+        return own.info().number("master_port") == primary.address.port()
+                && (own.info().text("master_host").equalsIgnoreCase(primary.address.host())
+                        || own.id().equals(primary.state().id()));
+    }
+
+    boolean isCairn() throws IOException {
+        return info("server").has("cairn_version");
+    }
+
+    /** The value of a directive, or an empty string if the server does not have it. */
+    String directive(String name) throws IOException {
+        List<Object> reply = list("CONFIG", "GET", name);
+        return reply.size() < 2 ? "" : text(reply.get(1));
+    }
+
+    /** The value of a numeric directive, or 0 if the server does not have it. */
+    long number(String directive) throws IOException {
+        String value = directive(directive);
+        return value.matches("[0-9]{1,18}") ? Long.parseLong(value) : 0;
+    }
+
+    /** Writes the current role to the configuration file. Returns why the server cannot, or null. */
+    @Nullable
+    String saveRole() throws IOException {
+        try {
+            change("CONFIG", "REWRITE");
+            return null;
+        } catch (RefusedException e) {
+            return e.error();
+        }
+    }
+
+    /** Decodes an element of a reply. An array becomes an empty string. */
+    static String text(Object element) {
+        return element instanceof byte[] bytes ? new String(bytes, UTF_8) : "";
+    }
+
+    private <T> T request(Request<T> request) throws IOException {
+        if (session == null) {
+            session = address.connect();
+        }
+        try {
+            return request.on(session);
+        } catch (RefusedException e) {
+            throw e.from(toString());
+        } catch (IOException e) {
+            close();
+            throw e;
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        ServerSession open = session;
+        session = null;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return address.name();
+    }
+}

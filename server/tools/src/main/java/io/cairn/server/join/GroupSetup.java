@@ -1,0 +1,89 @@
+package io.cairn.server.join;
+
+import io.cairn.server.tool.Console;
+import io.cairn.server.tool.Login;
+import io.cairn.server.tool.ServerAddress;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * The stages in which running servers become a standalone group. Each may be repeated, and includes the earlier ones.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+public final class GroupSetup {
+    private static final int MIN_VOTERS = 3;
+
+    private final Layout layout;
+    private final Login login;
+    private final Rounds rounds;
+    private final Console console;
+
+    GroupSetup(Layout layout, Login login, Rounds rounds, Console console) {
+        this.layout = layout;
+        this.login = login;
+        this.rounds = rounds;
+        this.console = console;
+    }
+
+    /** Selects the nodes, which must all accept the login of the first. */
+    public static GroupSetup of(List<ServerAddress> nodes, long timeoutSeconds, Console console) {
+        Layout layout = Layout.of(
+                nodes.stream()
+                        .map(node -> new Address(node.host(), node.port()))
+                        .toList(),
+                1);
+        return new GroupSetup(layout, nodes.get(0).login(), new Rounds(timeoutSeconds), console);
+    }
+
+    /** Connects the nodes over the cluster bus. Their roles stay as they are. */
+    public void introduce() throws IOException, InterruptedException {
+        rounds.repeat(console, () -> {
+            ClusterJoin join = new ClusterJoin(layout, login, change -> {});
+            List<NodeView> all = join.survey().all();
+            for (NodeView node : all) {
+                for (NodeView other : all) {
+                    if (!node.knows(other)) {
+                        join.meet(node, other);
+                        throw new Rounds.Pending(
+                                node.address() + " to reach the cluster bus port of " + other.address());
+                    }
+                }
+            }
+        });
+    }
+
+    /** Returns as soon as the group accepts writes on all nodes. */
+    public void establish() throws IOException, InterruptedException {
+        rounds.repeat(console, () -> {
+            for (NodeView node : joinAll()) {
+                if (!node.info().text("cluster_state").equals("ok")
+                        || !node.info().text("quorum_state").matches("ok|")) {
+                    throw new Rounds.Pending(node.address() + " to accept writes");
+                }
+            }
+        });
+    }
+
+    /** Waits until the group can also fail over, and prints the roles. */
+    public void create() throws IOException, InterruptedException {
+        rounds.repeat(console, () -> {
+            List<NodeView> all = joinAll();
+            for (NodeView node : all) {
+                CreateCommand.requireServing(node, node.hasSlots() ? all.size() - 1 : 0);
+            }
+            CreateCommand.requireMemberElections(all);
+            all.forEach(node -> console.line("%s %s", node.hasSlots() ? "primary" : "replica", node.address()));
+        });
+        if (layout.nodes().size() < MIN_VOTERS) {
+            console.say("warning: a group fails over by itself only with three nodes");
+        }
+    }
+
+    private List<NodeView> joinAll() throws IOException {
+        ClusterJoin join = new ClusterJoin(layout, login, change -> {});
+        new GroupBootstrap(layout, join).bootstrapIfNew(true);
+        join.joinAll();
+        return join.survey().all();
+    }
+}
