@@ -57,8 +57,16 @@ final class ContinuousIntegrationIT {
 
     @Test
     void fullRunHasAllTestsAndTheTour() throws IOException {
-        stub("bin/cairn-test", "[ \"$1\" = --full ] && echo 'cairn: 20 passed, 0 failed, 0 skipped'");
+        stub("bin/cairn-test", "[ \"$2\" = --full ] && echo 'cairn: 20 passed, 0 failed, 0 skipped'");
         assertResult(0, "cairn: 26 passed, 0 failed, 0 skipped\n", "--full");
+    }
+
+    @Test
+    void passesTheOptionsForStallsOn() throws IOException {
+        stub(
+                "bin/cairn-test",
+                "[ \"$*\" = '--ci --stalls=7 --repeat=2' ] && echo 'cairn: 1 passed, 0 failed, 0 skipped'");
+        assertResult(0, "cairn: 6 passed, 0 failed, 0 skipped\n", "--stalls=7", "--repeat=2");
     }
 
     @Test

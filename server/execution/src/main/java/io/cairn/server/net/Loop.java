@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.platform.heap.HeapLimit;
+import io.cairn.platform.threads.Stalls;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
@@ -478,7 +479,7 @@ final class Loop {
             services.replicationOrder().beforeRequests();
         }
         iterationCommands = 0;
-        busyNanos = worker.busyNanos();
+        busyNanos = worker.busyNanos() - (Stalls.point() ? MAX_ITERATION_NANOS - 1 : 0);
         try {
             fetching.run(ready);
         } finally { // a failed prefetch must not stall the loop
@@ -526,6 +527,7 @@ final class Loop {
         unsentBytes = 0;
         try {
             commit();
+            Stalls.point();
             gate.endBatch(hasWritten && !hasReady());
             hasWritten = false;
         } finally {

@@ -1,5 +1,6 @@
 package io.cairn.testing.server;
 
+import io.cairn.testing.RandomStalls;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -57,6 +58,7 @@ public final class JavaCommand {
      */
     public static List<String> of(List<String> flags, String mainClass, List<String> arguments) {
         List<String> all = new ArrayList<>(List.of("-XX:SharedArchiveFile=" + ARCHIVE, "-Xlog:cds*=off"));
+        all.addAll(RandomStalls.childOptions());
         all.addAll(flags);
         return withoutArchive(all, mainClass, arguments);
     }

@@ -2,6 +2,7 @@ package io.cairn.testing.server;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.RandomStalls;
 import io.cairn.testing.peer.Await;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -59,6 +60,7 @@ public final class RawClient implements AutoCloseable {
     }
 
     public void send(String bytes) throws IOException {
+        RandomStalls.point();
         out.write(bytes.getBytes(BYTES));
         out.flush();
     }

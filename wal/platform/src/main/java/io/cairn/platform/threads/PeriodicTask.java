@@ -95,6 +95,7 @@ public final class PeriodicTask {
             while (!stopped) {
                 long leftNanos = woken ? 0 : dueNanos - scheduler.nanos();
                 if (beginRound(leftNanos <= 0)) {
+                    Stalls.point();
                     finishRound(round.getAsBoolean());
                 } else if (leftNanos > 0) {
                     LockSupport.parkNanos(this, leftNanos);

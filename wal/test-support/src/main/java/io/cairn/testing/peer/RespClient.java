@@ -1,5 +1,6 @@
 package io.cairn.testing.peer;
 
+import io.cairn.testing.RandomStalls;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
@@ -58,7 +59,7 @@ public final class RespClient implements AutoCloseable {
     /** Sends a command (arguments are {@code byte[]}, or text in Latin-1) and waits for its reply. */
     public @Nullable Object call(Object... arguments) throws IOException {
         send(arguments);
-        out.flush();
+        flush();
         return receive();
     }
 
@@ -98,6 +99,7 @@ public final class RespClient implements AutoCloseable {
 
     /** Sends what is in the buffer. */
     public void flush() throws IOException {
+        RandomStalls.point();
         out.flush();
     }
 
