@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.TestClock;
+import io.cairn.testing.nodes.Endpoint;
+import io.cairn.testing.nodes.Relay;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
@@ -26,20 +28,22 @@ class ClockStepIT {
     @Test
     void replicationContinuesAndReconnectsAfterClockIsSetBack() throws IOException {
         try (RunningServer primary = RunningServer.start(clock, "--repl-ping-replica-period", "1");
-                RunningServer replica = RunningServer.start(clock, "--replicaof", "127.0.0.1 " + primary.port());
+                Relay relay = Relay.to(primary.port());
+                RunningServer replica = RunningServer.start(clock, "--replicaof", "127.0.0.1 " + relay.port());
                 RespClient toPrimary = new RespClient(primary.port());
                 RespClient toReplica = new RespClient(replica.port())) {
             toPrimary.succeed("SET", "key", "before");
             Await.awaitInSync(toPrimary, toReplica);
             long attempts = info(toReplica, "master_total_sync_attempts");
-            assertEquals(1L, toPrimary.succeed("CLIENT", "KILL", "TYPE", "replica"));
-            // The link reconnects after about 100 ms, so a stalled test can miss the time in which it is down.
+            relay.refuse(true);
             Await.await(
-                    "the replica has lost its link",
-                    () -> toReplica.text("INFO", "replication").contains("master_link_status:down")
-                            || info(toReplica, "master_total_sync_attempts") > attempts);
+                    "the replica waits after a failed attempt",
+                    () -> info(toReplica, "master_total_sync_attempts") > attempts
+                            && Endpoint.format(toReplica.list("ROLE").get(3)).equals("connect"));
 
             clock.stepWall(-DAY_MILLIS);
+            assertEquals("down", Await.field(toReplica.text("INFO", "replication"), "master_link_status"));
+            relay.refuse(false);
             toPrimary.succeed("SET", "key", "after");
             assertEquals(1L, toPrimary.succeed("WAIT", 1, 0));
             assertEquals("after", toReplica.text("GET", "key"));
@@ -87,9 +91,9 @@ class ClockStepIT {
 
             clock.stepWall(DAY_MILLIS);
             long seconds = clock.wallMillis() / 1000;
-            Await.await(
-                    "the key expires on both nodes",
-                    () -> toReplica.succeed("DBSIZE").equals(0L));
+            primary.awaitIdle();
+            Await.awaitInSync(client, toReplica);
+            assertEquals(0L, toReplica.succeed("DBSIZE"));
             assertTrue(Long.parseLong(client.text("EVAL", "return redis.call('TIME')[1]", 0)) >= seconds);
             assertEquals(0, info(client, "uptime_in_days"));
             assertEquals(1L, client.succeed("WAIT", 1, 0));

@@ -127,10 +127,9 @@ class ManualIT {
         examples.runPage("docs/disk-space.md");
     }
 
-    /** On a busy machine, a new server can need longer for its first index than a search waits. */
     @Test
     void search() throws IOException {
-        examples.before("ft.create huts", () -> examples.run("redis-cli -p 6402 config set search-timeout 0"));
+
         examples.runPage("docs/search.md");
     }
 

@@ -1,6 +1,7 @@
 package io.cairn.server.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.cairn.server.failover.FaultDraw.Moment;
@@ -61,6 +62,10 @@ final class FaultTrials implements AutoCloseable {
     private static final long LIMIT_SECONDS = Long.getLong("cairn.faults.limit", Await.PATIENCE_MILLIS / 1000);
     private static final String CHOSEN = System.getProperty("cairn.faults", "");
     private static final long FAULT_MILLIS = 3L * TIMEOUT_MILLIS;
+
+    /** Allows for a stalled machine, but not for a recovery that needs the minute of {@code repl-timeout}. */
+    private static final long MAX_PAUSE_MILLIS = 20L * TIMEOUT_MILLIS;
+
     private static final int COLD_KEYS = 1_000;
     private static final int COLD_BYTES = 4 << 10;
     private static final int WRITES = 20;
@@ -100,17 +105,17 @@ final class FaultTrials implements AutoCloseable {
     }
 
     /** Requires that writes resume during each fault, and that none that was acknowledged is lost. */
-    void requireWritesToResume(long defaultSeconds) throws IOException, InterruptedException {
-        for (Draws draws = new Draws(defaultSeconds, draw -> draw); draws.hasNext(); ) {
+    void requireWritesToResume(int count) throws IOException, InterruptedException {
+        for (Draws draws = new Draws(count, draw -> draw); draws.hasNext(); ) {
             resumeDuring(draws.next());
         }
         requireAllWrites();
     }
 
     /** Requires that a lone replica that is catching up does not replace its primary, whatever fault that has. */
-    void requireNoStalePromotion(long defaultSeconds) throws IOException, InterruptedException {
+    void requireNoStalePromotion(int count) throws IOException, InterruptedException {
         UnaryOperator<FaultDraw> behind = draw -> draw.isOnPrimary() ? draw.at(Moment.CATCH_UP) : null;
-        for (Draws draws = new Draws(defaultSeconds, behind); draws.hasNext(); ) {
+        for (Draws draws = new Draws(count, behind); draws.hasNext(); ) {
             FaultDraw draw = draws.next();
             Node primary = awaitHealthyPrimary();
             Node replica = members.without(primary).get(0);
@@ -133,15 +138,17 @@ final class FaultTrials implements AutoCloseable {
         }
     }
 
-    /** The draws that match {@code -Dcairn.faults}, for as long as the time lasts. */
+    /** A fixed number of draws, unless the properties select the faults or set a duration. */
     private final class Draws {
         private final UnaryOperator<FaultDraw> adapt;
         private final long endNanos;
         private final List<FaultDraw> left = new ArrayList<>();
+        private int remaining;
 
-        Draws(long defaultSeconds, UnaryOperator<FaultDraw> adapt) {
+        Draws(int count, UnaryOperator<FaultDraw> adapt) {
             this.adapt = adapt;
-            endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(MINUTES > 0 ? 60 * MINUTES : defaultSeconds);
+            endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(MINUTES);
+            remaining = count;
             refill();
         }
 
@@ -173,10 +180,11 @@ final class FaultTrials implements AutoCloseable {
             if (left.isEmpty()) {
                 refill();
             }
-            return System.nanoTime() - endNanos < 0;
+            return MINUTES > 0 ? System.nanoTime() - endNanos < 0 : remaining > 0;
         }
 
         FaultDraw next() {
+            remaining--;
             return left.remove(0);
         }
     }
@@ -203,7 +211,7 @@ final class FaultTrials implements AutoCloseable {
         speedUp.run();
         Thread.sleep(FAULT_MILLIS - TIMEOUT_MILLIS);
         awaitWrites(isPatient ? 2 : WRITES, "writes resume during: " + draw);
-        long millis = writer.observe().longestPauseMillis();
+        long millis = requireBoundedPause("during: " + draw);
         if (draw.fault().slowsWrites()) {
             await(
                     "a warning during: " + draw,
@@ -217,7 +225,7 @@ final class FaultTrials implements AutoCloseable {
         boolean hasFailedOver = port != primary.route().port();
         boolean hasFailedOverAfterwards = awaitHealthyPrimary().route().port() != port;
         awaitWrites(WRITES, "writes resume after: " + draw);
-        long afterMillis = writer.observe().longestPauseMillis();
+        long afterMillis = requireBoundedPause("after: " + draw);
         pauses.add(draw, millis, hasFailedOver);
         pauses.add("the end of any fault", afterMillis, hasFailedOverAfterwards);
         LOG.warn(
@@ -226,6 +234,12 @@ final class FaultTrials implements AutoCloseable {
                 hasFailedOver,
                 millis,
                 afterMillis);
+    }
+
+    private long requireBoundedPause(String when) {
+        long millis = writer.observe().longestPauseMillis();
+        assertTrue(millis <= MAX_PAUSE_MILLIS, "writes paused for " + millis + " ms " + when);
+        return millis;
     }
 
     private List<Node> peers(FaultDraw draw, Node victim) {
@@ -310,7 +324,7 @@ final class FaultTrials implements AutoCloseable {
         long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
         Await.await(what, () -> {
             if (System.nanoTime() - endNanos > 0) {
-                fail("awaited in vain: " + what + "\n"
+                fail("timed out waiting for: " + what + "\n"
                         + members.stream().map(FaultTrials::describe).toList());
             }
             return condition.holds();

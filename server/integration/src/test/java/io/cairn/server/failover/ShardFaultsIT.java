@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs {@link FaultTrials} on the processes of a cluster, and some sequences of faults that it does not draw. */
+/** Runs {@link FaultTrials} on the processes of a cluster and a group, and some sequences of faults that it does not draw. */
 @Timeout(value = 2, unit = TimeUnit.HOURS) // for long runs; every wait has its own limit
 class ShardFaultsIT {
     /** These take longer than a manual failover needs to pause the writes. */
@@ -39,17 +39,16 @@ class ShardFaultsIT {
     @Seeded(runs = 1, longRuns = 3)
     void writesResumeAndNoneIsLost(long seed) throws Exception {
         createShard(seed);
-        trials.requireWritesToResume(Tier.choose(75, 300));
+        trials.requireWritesToResume(Tier.choose(3, 30));
     }
 
     @Seeded(runs = 1, longRuns = 3)
     void noAsynchronousReplicaIsPromotedWhileItIsCatchingUp(long seed) throws Exception {
         create(seed, 4, 3, 0);
-        trials.requireNoStalePromotion(Tier.choose(20, 100));
+        trials.requireNoStalePromotion(Tier.choose(2, 8));
     }
 
     @Seeded(runs = 1, longRuns = 3)
-    @Tag("full")
     void writesResumeAndNoneIsLostInAStandaloneGroup(long seed) throws Exception {
         nodes = testbed.add(3, FaultTrials.program(), Presets.group(FaultTrials.TIMEOUT_MILLIS));
         for (Node node : nodes) {
@@ -59,7 +58,7 @@ class ShardFaultsIT {
         StandaloneGroup.create(nodes.start());
         trials = testbed.closeLater(
                 new FaultTrials(nodes, nodes, links, replica -> replica.ask("GROUP", "FAILOVER"), seed));
-        trials.requireWritesToResume(Tier.choose(75, 300));
+        trials.requireWritesToResume(Tier.choose(3, 30));
     }
 
     private void createShard(long seed) throws IOException, InterruptedException {

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -33,6 +34,7 @@ class GroupIT {
     final Testbed testbed = new Testbed();
 
     @Test
+    @Tag("smoke")
     void looksLikeAStandaloneServerAndReportsItsHealth() throws Exception {
         NodeGroup nodes = testbed.add(3, Program.IN_PROCESS, GROUP).start();
         Node primary = nodes.get(0);

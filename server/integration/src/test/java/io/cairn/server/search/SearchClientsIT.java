@@ -38,6 +38,7 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -125,6 +126,7 @@ class SearchClientsIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"RESP2", "RESP3"})
+    @Tag("smoke")
     void jedis(RedisProtocol protocol) throws IOException {
         try (RedisClient jedis = RedisClient.builder()
                 .hostAndPort("127.0.0.1", server.port())

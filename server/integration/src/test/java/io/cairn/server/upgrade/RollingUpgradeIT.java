@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.NumberedKeys;
+import io.cairn.testing.nodes.Presets;
 import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.StandaloneGroup;
 import io.cairn.testing.nodes.StickyClient;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.nodes.TrackingWriter;
@@ -16,12 +18,14 @@ import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Upgrades a shard of three nodes one at a time under writes, from the executable jar of the previous release.
+ * Upgrades a shard or a group of three nodes one at a time under writes, from the executable jar of the previous release.
  * {@code -Dcairn.former=JAR} names that jar, which is too large to be part of the sources.
  */
 class RollingUpgradeIT {
@@ -29,6 +33,19 @@ class RollingUpgradeIT {
 
     @RegisterExtension
     final Testbed testbed = new Testbed();
+
+    /** The value of {@code sync_full} that each node must keep until it restarts. */
+    private final Map<Node, String> fullResyncs = new HashMap<>();
+
+    private static String countFullResyncs(Node node) throws IOException {
+        return Await.field(node.text("INFO", "stats"), "sync_full");
+    }
+
+    private void requireNoFullResync() throws IOException {
+        for (Node node : testbed.nodes()) {
+            assertEquals(fullResyncs.get(node), countFullResyncs(node), "the full resyncs from " + node);
+        }
+    }
 
     /** Returns the primary once both replicas count. */
     private Node awaitPrimary() throws IOException {
@@ -41,22 +58,46 @@ class RollingUpgradeIT {
     private Node awaitWrites(TrackingWriter writer) throws IOException {
         Node primary = awaitPrimary();
         writer.awaitWritesWithout(testbed.nodes().without(primary).get(0), 21);
+        testbed.nodes().awaitInSync(2);
+        requireNoFullResync();
         return primary;
     }
 
-    private static void upgrade(Node node) throws IOException {
+    private void upgrade(Node node) throws IOException {
+        requireNoFullResync();
         node.stop();
+        fullResyncs.put(node, "0");
         node.program(CAIRN).start();
+    }
+
+    private static Program release() {
+        assumeTrue(!FORMER_JAR.isEmpty(), "-Dcairn.former does not name the jar of the previous release");
+        return Program.jar(Path.of(FORMER_JAR));
     }
 
     @Test
     void losesNoWriteAndNeedsNoFullResync() throws IOException {
-        assumeTrue(!FORMER_JAR.isEmpty(), "-Dcairn.former does not name the jar of the previous release");
-        Program release = Program.jar(Path.of(FORMER_JAR));
-        NodeGroup nodes = testbed.add(3, release, "--cluster-enabled", "yes", "--min-replicas-to-ack", "1")
+        NodeGroup nodes = testbed.add(3, release(), "--cluster-enabled", "yes", "--min-replicas-to-ack", "1")
                 .start();
         CommandRun.of("cluster", "create", nodes.get(0), nodes.get(1), nodes.get(2))
                 .exited(0);
+        upgradeUnderWrites(nodes);
+    }
+
+    /** Groups exist since release 1.2. */
+    @Test
+    void aGroupLosesNoWriteAndNeedsNoFullResync() throws IOException {
+        NodeGroup nodes = testbed.add(3, release(), Presets.group(15_000)).start();
+        StandaloneGroup.create(nodes).awaitHealthy();
+        nodes.configure("cluster-manual-failover-timeout", Await.PATIENCE_MILLIS);
+        upgradeUnderWrites(nodes);
+    }
+
+    private void upgradeUnderWrites(NodeGroup nodes) throws IOException {
+        nodes.awaitInSync(2);
+        for (Node node : nodes) {
+            fullResyncs.put(node, countFullResyncs(node));
+        }
         TrackingWriter writer = new TrackingWriter(StickyClient.of(nodes, 1_000), new NumberedKeys("key:"), 10);
         try (writer) {
             Node former = awaitWrites(writer);
@@ -65,7 +106,7 @@ class RollingUpgradeIT {
                 upgrade(replica);
                 awaitWrites(writer);
             }
-            assertEquals("OK", replicas.get(0).call("CLUSTER", "FAILOVER"));
+            assertEquals("OK", replicas.get(0).call(former.busCommand(), "FAILOVER"));
             Await.await("the failover", () -> awaitPrimary() != former);
             Node mixed = awaitWrites(writer);
             // A type is refused while a member lacks it, as release 1.0 does JSON.
@@ -80,8 +121,6 @@ class RollingUpgradeIT {
         Node primary = awaitPrimary();
         writer.assertNoneLost(testbed.closeLater(new StickyClient(primary::port, Await.PATIENCE_MILLIS)));
         CommandRun.of("check-replicas", "-p", primary.port()).exited(0);
-        for (Node node : nodes) {
-            assertEquals("0", Await.field(node.text("INFO", "stats"), "sync_full"));
-        }
+        requireNoFullResync();
     }
 }

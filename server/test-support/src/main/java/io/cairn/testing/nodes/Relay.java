@@ -66,6 +66,7 @@ public final class Relay implements AutoCloseable {
 
     // Guarded by this. The positions count the output of the target over all connections.
     private final Set<SocketChannel> clients = new HashSet<>();
+    private boolean refuses;
     private long forwarded;
     private long limit = Long.MAX_VALUE;
     private long corruptAt = -1;
@@ -156,7 +157,18 @@ public final class Relay implements AutoCloseable {
         notifyAll();
     }
 
-    private synchronized void register(SocketChannel client) {
+    /** While this is set, the current connections and all new ones are closed. */
+    public synchronized void refuse(boolean isRefusing) throws IOException {
+        refuses = isRefusing;
+        if (refuses) {
+            cut();
+        }
+    }
+
+    private synchronized void register(SocketChannel client) throws IOException {
+        if (refuses) {
+            client.close();
+        }
         clients.removeIf(other -> !other.isOpen());
         clients.add(client);
     }

@@ -18,7 +18,7 @@ public final class Await {
 
     private Await() {}
 
-    /** Something that comes true. */
+    /** A condition that a test waits for. */
     public interface Condition {
         /** Whether it is true now. */
         boolean holds() throws IOException, InterruptedException;
@@ -37,18 +37,18 @@ public final class Await {
         try {
             while (!condition.holds()) {
                 if (System.nanoTime() - start > TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS)) {
-                    throw new AssertionError("awaited in vain: " + what.get());
+                    throw new AssertionError("timed out waiting for: " + what.get());
                 }
                 TimeUnit.MILLISECONDS.sleep(pauseMillis);
                 pauseMillis = Math.min(2 * pauseMillis, LONGEST_PAUSE_MILLIS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while it awaited: " + what.get());
+            throw new InterruptedIOException("interrupted while waiting for: " + what.get());
         }
     }
 
-    /** The same, with a text that is known before. */
+    /** Waits until a condition holds, with a constant description. */
     public static void await(String what, Condition condition) throws IOException {
         await(() -> what, condition);
     }
@@ -70,7 +70,7 @@ public final class Await {
     /** Waits until INFO replication shows that a replica has applied the whole WAL of its primary. */
     public static void awaitInSync(Question primary, Question replica) throws IOException {
         String[] last = {"", ""};
-        await(() -> "the replica is in step\nprimary:\n" + last[0] + "\nreplica:\n" + last[1], () -> {
+        await(() -> "the replica is in sync\nprimary:\n" + last[0] + "\nreplica:\n" + last[1], () -> {
             last[0] = primary.ask();
             last[1] = replica.ask();
             return field(last[1], "master_link_status").equals("up")
@@ -78,7 +78,7 @@ public final class Await {
         });
     }
 
-    /** The same, of servers that are asked by these clients. */
+    /** Waits until the server of one client has applied the whole WAL of the other. */
     public static void awaitInSync(RespClient primary, RespClient replica) throws IOException {
         awaitInSync(() -> primary.text("INFO", "replication"), () -> replica.text("INFO", "replication"));
     }
