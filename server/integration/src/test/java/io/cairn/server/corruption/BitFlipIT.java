@@ -1,6 +1,7 @@
 package io.cairn.server.corruption;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.MetaKey;
@@ -262,8 +263,7 @@ final class BitFlipIT {
                 } catch (NoSuchFileException e) {
                     place = "a file that the server has just deleted";
                 }
-                client.succeed("SCRUB");
-                Await.awaitInfo(client, "scrub_in_progress:0");
+                server.scrub();
                 Set<ShopData.Key> unreadable = checkReads(client);
                 client.call("DEL", "application:session:999999"); // any reply will do
                 if (field(client, "corrupt_files").equals("0")) {
@@ -314,8 +314,8 @@ final class BitFlipIT {
             try (RunningServer server = started;
                     RespClient client = new RespClient(server.port())) {
                 if (!checkReads(client).isEmpty()) {
-                    Await.await(
-                            "a report", () -> !field(client, "corrupt_files").equals("0"));
+                    server.scheduler().awaitIdle("scrub");
+                    assertNotEquals("0", field(client, "corrupt_files"));
                 }
             }
             return true;

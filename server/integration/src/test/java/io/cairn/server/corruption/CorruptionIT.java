@@ -15,7 +15,6 @@ import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
-import io.cairn.testing.server.FlushGate;
 import io.cairn.testing.server.RunningServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -104,7 +103,8 @@ final class CorruptionIT {
             try (RunningServer replica = RunningServer.start(options);
                     RespClient client = new RespClient(replica.port())) {
                 assertTrue(client.call("GET", key(500)) instanceof RespClient.Failure);
-                Await.awaitText("severity=critical,code=corrupt_data", () -> client.text("INFO", "health"));
+                replica.scheduler().awaitIdle("scrub");
+                assertTrue(client.text("INFO", "health").contains("severity=critical,code=corrupt_data"));
                 assertEquals(3, cairn("status", "-p", replica.port()), out::toString);
                 assertEquals("2147483647", priority(client));
                 client.succeed("CONFIG", "SET", "replica-priority", 0);
@@ -120,7 +120,8 @@ final class CorruptionIT {
 
             corrupt(primary.directory(), ".log", values.get(500));
             assertEquals("Background scrub started", writer.text("SCRUB"));
-            Await.awaitText("severity=warning,code=corrupt_wal", () -> writer.text("INFO", "health"));
+            primary.scheduler().awaitIdle("scrub");
+            assertTrue(writer.text("INFO", "health").contains("severity=warning,code=corrupt_wal"));
         }
     }
 
@@ -237,8 +238,8 @@ final class CorruptionIT {
             Await.awaitInSync(writer, client);
             replica.context().keyspace().store().flush();
             corrupt(replica.directory(), ".sst", value);
-            Await.await("a scrub starts", () -> !(client.call("SCRUB") instanceof RespClient.Failure));
-            Await.awaitInfo(client, "corrupt_files:1");
+            replica.scrub();
+            assertEquals("1", Await.field(client.text("INFO"), "corrupt_files"));
 
             client.succeed("CLUSTER", "REPLICATE", id);
             Await.awaitInfo(client, "corrupt_files:0");
@@ -293,11 +294,9 @@ final class CorruptionIT {
         }
         assertEquals(0, cairn("salvage", data, directory.resolve("complete")), out::toString);
         assertTrue(out.toString(ISO_8859_1).contains("keys=1003 lost_keys=0 lost_ranges=0"), out::toString);
-        FlushGate flushes = new FlushGate();
-        try (RunningServer server = RunningServer.start(flushes, "--dir", data.toString());
-                RespClient client = new RespClient(server.port());
-                flushes) {
-            flushes.hold(); // the salvage must find the following writes in the WAL
+        try (RunningServer server = RunningServer.start("--dir", data.toString());
+                RespClient client = new RespClient(server.port())) {
+            server.holdFlushes(); // the salvage must find the following writes in the WAL
             assertEquals(1, cairn("salvage", data, salvaged), "the source is in use");
             client.succeed("RPUSH", "list", "last");
             client.succeed("RENAME", "list", "renamed");

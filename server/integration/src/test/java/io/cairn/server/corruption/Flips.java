@@ -59,11 +59,6 @@ public final class Flips {
         assertTrue(isFound, "no file has the text");
     }
 
-    public static void scrub(RespClient client) throws IOException {
-        Await.await("a scrub starts", () -> !(client.call("SCRUB") instanceof RespClient.Failure));
-        Await.awaitInfo(client, "scrub_in_progress:0");
-    }
-
     /** Runs a repair with the given arguments, and returns the number of lost keys. */
     public static long repair(RespClient client, Object... command) throws IOException {
         client.succeed(command);

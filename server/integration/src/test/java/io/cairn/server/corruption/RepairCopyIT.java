@@ -91,7 +91,7 @@ final class RepairCopyIT {
             run(client, 300, i -> List.of("GET", key(KEYS - 300 + i)));
             run(client, 2000, i -> List.of("EXISTS", key(rowCache.equals("1") ? KEYS - 150 : i)));
             Flips.flip(directory, value(KEYS - 150, length).substring(20, 40));
-            Flips.scrub(client);
+            server.scrub();
 
             assertEquals(0, Flips.repair(client, "REPAIR"));
             assertEquals((long) KEYS, client.call("DBSIZE"));
@@ -114,7 +114,7 @@ final class RepairCopyIT {
             client.succeed("SET", key(999), "unflushed");
             client.succeed("DEL", key(1998));
             Object keys = client.call("DBSIZE");
-            Flips.scrub(client);
+            server.scrub();
 
             assertEquals(0, Flips.repair(client, "REPAIR"));
             assertEquals(keys, client.call("DBSIZE"));
@@ -143,22 +143,23 @@ final class RepairCopyIT {
             }
             files.add(Flips.newestFile(server, Family.SCORES));
             if (isCached) {
-                assertEquals(0, flipAndRepair(client, files, values));
+                assertEquals(0, flipAndRepair(server, client, files, values));
                 return;
             }
         }
         try (RunningServer server = RunningServer.start(
                         options("--rocksdb-block-cache-bytes", "1mb", "--rocksdb-row-cache-bytes", "1"));
                 RespClient client = new RespClient(server.port())) {
-            assertEquals(values.size(), flipAndRepair(client, files, values));
+            assertEquals(values.size(), flipAndRepair(server, client, files, values));
         }
     }
 
-    private long flipAndRepair(RespClient client, List<Path> files, Map<ValueType, String> values) throws IOException {
+    private long flipAndRepair(RunningServer server, RespClient client, List<Path> files, Map<ValueType, String> values)
+            throws IOException {
         for (Path file : files) {
             Flips.flip(file, Files.size(file) / 3);
         }
-        Flips.scrub(client);
+        server.scrub();
         long lost = Flips.repair(client, "REPAIR");
         String report = Files.readString(directory.resolve("repair-gen-000001.txt"));
         assertTrue(lost == 0 || lost == values.size(), report);
@@ -192,7 +193,7 @@ final class RepairCopyIT {
         Flips.flip(scores, Files.size(scores) / 3);
         try (RunningServer server = RunningServer.start(options("--rocksdb-row-cache-bytes", "1"));
                 RespClient client = new RespClient(server.port())) {
-            Flips.scrub(client);
+            server.scrub();
             Flips.repair(client, "REPAIR");
             assertEquals(0L, client.call("EXISTS", "first", "last"));
             assertEquals(400, client.list("HGETALL", "spanned").size());
@@ -212,7 +213,7 @@ final class RepairCopyIT {
             assertEquals(7L, client.call("FCALL", "f", 0));
             server.context().keyspace().store().flush();
             Flips.flip(directory, value(1, 40_000).substring(100, 120));
-            Flips.scrub(client);
+            server.scrub();
             Flips.repair(client, "REPAIR");
             assertEquals(7L, client.call("FCALL", "f", 0));
         }
@@ -228,7 +229,7 @@ final class RepairCopyIT {
             run(client, 2000, i -> List.of("SET", key(i), value(i, 60)));
             run(client, 6000, i -> List.of("GET", key(i % 100)));
             Flips.flip(Flips.newestFile(server, Family.META), 10);
-            Flips.scrub(client);
+            server.scrub();
             Flips.repair(client, "REPAIR");
             long hot = run(client, 100, i -> List.of("OBJECT", "FREQ", key(i))).stream()
                     .filter(frequency -> frequency instanceof Long level && level > 5)
@@ -260,7 +261,7 @@ final class RepairCopyIT {
         };
         try (RunningServer server = start(count, isCluster);
                 RespClient client = new RespClient(server.port())) {
-            Flips.scrub(client);
+            server.scrub();
             RowStore store = server.context().keyspace().store();
             corrupt.set(store);
             blocks.set(-blockReads(store));
@@ -300,7 +301,7 @@ final class RepairCopyIT {
             client.succeed("SET", "flushed", "v");
             Flips.flip(Flips.newestFile(server, Family.META), 10);
             run(client, KEYS, i -> List.of("SET", key(i), value(i, 200), "EX", 10_000 + i));
-            Flips.scrub(client);
+            server.scrub();
             client.succeed("CONFIG", "SET", "min-free-disk-bytes", "1000000gb");
             String refusal = String.valueOf(client.call("REPAIR"));
             Matcher needed = Pattern.compile("needs ([0-9]+) MB").matcher(refusal);

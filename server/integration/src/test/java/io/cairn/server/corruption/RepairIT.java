@@ -93,11 +93,6 @@ final class RepairIT {
         assertTrue(flipped > 0, "no file has the value");
     }
 
-    private static void scrub(RespClient client) throws IOException {
-        client.succeed("SCRUB");
-        Await.awaitInfo(client, "scrub_in_progress:0");
-    }
-
     private static String field(RespClient client, String name) throws IOException {
         return Await.field(client.text("INFO", "persistence"), name);
     }
@@ -232,7 +227,7 @@ final class RepairIT {
                     RespClient client = new RespClient(server.port())) {
                 Await.awaitInSync(client, reader);
                 Await.awaitInfo(client, "connected_slaves:1");
-                scrub(client);
+                server.scrub();
                 Await.awaitText("Fail over to an intact replica", () -> client.text("INFO", "health"));
                 assertError("may have an intact copy", client.call("REPAIR"));
                 client.succeed("REPAIR", "FORCE");
@@ -258,7 +253,7 @@ final class RepairIT {
         long kept;
         try (RunningServer server = RunningServer.start(options("--archive-dir", archive));
                 RespClient client = new RespClient(server.port())) {
-            scrub(client);
+            server.scrub();
             assertError("the archive may have an intact copy", client.call("REPAIR"));
             client.succeed("REPAIR", "FORCE");
             kept = awaitRepair(client);
@@ -281,7 +276,7 @@ final class RepairIT {
                         && field(client, "backup_in_progress").equals("0"));
     }
 
-    private void corruptAndScrub(RespClient client, String name) throws IOException {
+    private void corruptAndScrub(RunningServer server, RespClient client, String name) throws IOException {
         Path file = data().resolve(name);
         Await.await(name + " exists", () -> Files.exists(file));
         // The server may replace the file by itself before the scrub reads it.
@@ -289,7 +284,7 @@ final class RepairIT {
             try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
                 bytes.write('?');
             }
-            scrub(client);
+            server.scrub();
             return !field(client, "scrub_rewritten_files").equals("0");
         });
         Await.await(name + " is intact", () -> !Files.readString(file).startsWith("?"));
@@ -301,7 +296,7 @@ final class RepairIT {
         try (RunningServer server = RunningServer.clusterNode(options());
                 RespClient client = new RespClient(server.port())) {
             id = client.text("CLUSTER", "MYID");
-            corruptAndScrub(client, "nodes.conf");
+            corruptAndScrub(server, client, "nodes.conf");
         }
         try (RunningServer server = RunningServer.clusterNode(options());
                 RespClient client = new RespClient(server.port())) {
@@ -318,7 +313,7 @@ final class RepairIT {
                 RespClient reader = new RespClient(replica.port())) {
             Await.await("a write is accepted", () -> !(client.call("SET", "k", "v") instanceof RespClient.Failure));
             Await.awaitInSync(client, reader);
-            corruptAndScrub(client, "quorum");
+            corruptAndScrub(server, client, "quorum");
         }
     }
 
@@ -383,7 +378,7 @@ final class RepairIT {
         try (RunningServer server = RunningServer.clusterNode(options());
                 RespClient client = new RespClient(server.port())) {
             Await.awaitText("cluster_state:ok", () -> client.text("CLUSTER", "INFO"));
-            scrub(client);
+            server.scrub();
             client.succeed("REPAIR");
             assertEquals(awaitRepair(client), client.call("DBSIZE"));
             client.succeed("SET", key(500), "v");
@@ -398,7 +393,7 @@ final class RepairIT {
                 RespClient client = new RespClient(server.port())) {
             fill(client);
             corrupt(".log");
-            scrub(client);
+            server.scrub();
             assertEquals("1", field(client, "corrupt_wal_segments"));
             client.succeed("SET", "later", "v");
             LiveDirectory.copy(data(), crashed);

@@ -62,7 +62,7 @@ final class RepairPeersIT {
         corrupt(name, 500);
         try (RunningServer server = start(name);
                 RespClient client = new RespClient(server.port())) {
-            Flips.scrub(client);
+            server.scrub();
             String reply = String.valueOf(client.call("REPAIR"));
             for (String peer : peers) {
                 assertTrue(reply.contains("may have an intact copy") && reply.contains(peer), reply);
@@ -124,8 +124,8 @@ final class RepairPeersIT {
                 RunningServer replica = start("replica", ofReplica);
                 RespClient reader = new RespClient(replica.port())) {
             Await.awaitInSync(writer, reader);
-            Flips.scrub(writer);
-            Flips.scrub(reader);
+            primary.scrub();
+            replica.scrub();
             if (isResyncTried) {
                 reader.succeed("REPLICAOF", "127.0.0.1", port);
                 Await.awaitInfo(reader, "master_link_status:down");

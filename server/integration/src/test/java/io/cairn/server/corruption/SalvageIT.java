@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.rows.Family;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.RespClient;
-import io.cairn.testing.server.FlushGate;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,7 +21,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks how a salvage counts its losses, and how it replays commands that refer to them. */
 final class SalvageIT {
-    private final FlushGate flushes = new FlushGate();
 
     @TempDir
     private Path directory;
@@ -68,13 +66,12 @@ final class SalvageIT {
 
     @Test
     void recoversALostKeyThatIsDeletedAndWrittenAgain() throws IOException {
-        try (RunningServer server = RunningServer.start(
-                        flushes, "--dir", directory.resolve("data").toString());
-                RespClient client = new RespClient(server.port());
-                flushes) {
+        try (RunningServer server =
+                        RunningServer.start("--dir", directory.resolve("data").toString());
+                RespClient client = new RespClient(server.port())) {
             client.succeed("SET", "key", text("key"));
             server.context().keyspace().store().flush();
-            flushes.hold();
+            server.holdFlushes();
             client.succeed("DEL", "key");
             client.succeed("RPUSH", "key", "item");
             LiveDirectory.copy(directory.resolve("data"), directory.resolve("crashed"));
@@ -88,16 +85,15 @@ final class SalvageIT {
     @ParameterizedTest
     @ValueSource(strings = {"delete", "replace", "flush"})
     void replaysCommandsOnALostLibrary(String change) throws IOException {
-        try (RunningServer server = RunningServer.start(
-                        flushes, "--dir", directory.resolve("data").toString());
-                RespClient client = new RespClient(server.port());
-                flushes) {
+        try (RunningServer server =
+                        RunningServer.start("--dir", directory.resolve("data").toString());
+                RespClient client = new RespClient(server.port())) {
             for (String name : List.of("first", "lost", "other", "third")) {
                 client.succeed("FUNCTION", "LOAD", library(name));
             }
             Object payload = client.succeed("FUNCTION", "DUMP");
             server.context().keyspace().store().flush();
-            flushes.hold();
+            server.holdFlushes();
             switch (change) {
                 case "delete" -> {
                     client.succeed("MULTI");

@@ -3,6 +3,7 @@ package io.cairn.server.info;
 import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.engine.TestClock;
 import io.cairn.server.differential.Peer;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
@@ -236,13 +237,16 @@ final class InfoCountersIT {
 
     @Test
     void countsFromZeroAfterAReset() throws IOException {
-        try (RunningServer server = RunningServer.start();
+        TestClock clock = TestClock.running();
+        try (RunningServer server = RunningServer.start(clock);
                 RawClient client = server.connect()) {
             client.call("SET", "gone", "1", "PX", "1");
             client.call("SAVE");
             client.call("HSET", "h", "f", "1");
             client.call("HEXPIRE", "h", "1000", "FIELDS", "1", "f");
-            await("the key is gone", () -> info(client).get("expired_keys").equals("1"));
+            clock.advance(2);
+            server.scheduler().awaitIdle("janitor");
+            assertEquals("1", info(client).get("expired_keys"));
             await("the hash is counted", () -> info(client).get("db0").endsWith(",subexpiry=1"));
             client.call("CONFIG", "RESETSTAT");
             Map<String, String> after = info(client);

@@ -3,11 +3,9 @@ package io.cairn.server.json;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
-import io.cairn.testing.server.FlushGate;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.server.ScriptedPrimary;
@@ -53,12 +51,8 @@ class JsonReplayIT {
     private Path path;
 
     private static RunningServer replicaOf(ScriptedPrimary primary) throws IOException {
-        return replicaOf(primary, StepObserver.NONE);
-    }
 
-    private static RunningServer replicaOf(ScriptedPrimary primary, StepObserver steps) throws IOException {
         return RunningServer.start(
-                steps,
                 "--replicaof",
                 "127.0.0.1",
                 Integer.toString(primary.port()),
@@ -180,11 +174,9 @@ class JsonReplayIT {
 
     @Test
     void reportsTheCommandsThatValkeyExecutesDifferently() throws IOException {
-        FlushGate flushes = new FlushGate();
         try (ScriptedPrimary primary = new ScriptedPrimary();
-                RunningServer replica = replicaOf(primary, flushes);
-                RespClient client = new RespClient(replica.port());
-                flushes) {
+                RunningServer replica = replicaOf(primary);
+                RespClient client = new RespClient(replica.port())) {
             JsonPeers.accept(primary, true, ID);
             for (String command : ALIKE) {
                 JsonPeers.send(primary, RESET);
@@ -194,7 +186,7 @@ class JsonReplayIT {
             JsonPeers.send(primary, "JSON.TOGGLE flag");
             assertEquals("", awaitApplied(primary, client));
             assertEquals("false", client.text("JSON.GET", "flag"));
-            flushes.hold(); // recovery would begin after the commands that a flush has covered
+            replica.holdFlushes(); // recovery would begin after the commands that a flush has covered
             int reported = 0;
             for (String command : DIFFERENT) {
                 JsonPeers.send(primary, RESET);

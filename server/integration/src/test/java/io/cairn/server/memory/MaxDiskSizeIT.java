@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.DiskCache;
@@ -270,7 +271,8 @@ final class MaxDiskSizeIT {
         try (RunningServer server = RunningServer.start(options);
                 DiskCache cache = new DiskCache(server.port())) {
             assertEquals(1.05, (double) cache.settledSize(server) / LIMIT, 0.05);
-            awaitInfo(cache.client(), "corrupt_files:1\r\n");
+            server.scheduler().awaitIdle("scrub");
+            assertEquals("1", Await.field(cache.client().text("INFO"), "corrupt_files"));
         }
     }
 

@@ -96,7 +96,8 @@ final class StatesIT {
             Await.awaitText(
                     "cairn_refused_total{reason=\"too_few_replicas\"} 1", () -> Watcher.get(metrics, "/metrics"));
             client.succeed("CONFIG", "SET", "min-replicas-to-write", "0", "min-free-disk-bytes", "1000000gb");
-            Await.awaitText("writes_refused_reason:disk_nearly_full", () -> client.text("INFO", "persistence"));
+            server.scheduler().runRound("free-space");
+            assertEquals("disk_nearly_full", Await.field(client.text("INFO"), "writes_refused_reason"));
             Await.awaitText(
                     "cairn_writes_refused{reason=\"disk_nearly_full\"} 1", () -> Watcher.get(metrics, "/metrics"));
             assertEquals("200 ready", ready(metrics), "reads are answered with right data");

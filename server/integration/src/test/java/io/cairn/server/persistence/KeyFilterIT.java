@@ -15,8 +15,8 @@ import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
-import io.cairn.testing.server.FlushGate;
 import io.cairn.testing.server.RunningServer;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -113,16 +113,15 @@ final class KeyFilterIT {
     /** A copy of a live directory loses its journal, as in a power failure, and replays the WAL. */
     @Test
     void writesSwapsReplayAndARestart() throws IOException {
-        FlushGate flushes = new FlushGate();
-        try (RunningServer server = RunningServer.start(flushes, options("data", "--appendfsync", "always"));
+        try (RunningServer server = RunningServer.start(options("data", "--appendfsync", "always"));
                 RespClient client = new RespClient(server.port())) {
             client.succeed("SELECT", 1);
             insert(client);
             client.succeed("SWAPDB", 0, 1);
             client.succeed("SELECT", 0);
             awaitSaved(server, "data");
-            try (flushes) {
-                flushes.hold();
+            Closeable held = server.holdFlushes();
+            try (held) {
                 insert(client);
                 LiveDirectory.copy(path.resolve("data"), path.resolve("crashed"));
             }
@@ -179,7 +178,7 @@ final class KeyFilterIT {
                 RespClient client = new RespClient(server.port())) {
             insert(client);
             Flips.flip(Flips.newestFile(server, Family.META), 100);
-            Flips.scrub(client);
+            server.scrub();
             assertEquals(0, Flips.repair(client, "REPAIR")); // the row cache has the keys of the corrupt block
             insert(client);
             assertMatchesModel(server);

@@ -1,12 +1,13 @@
 package io.cairn.server.persistence;
 
-import static io.cairn.testing.peer.Await.await;
 import static io.cairn.testing.peer.Await.awaitInSync;
 import static io.cairn.testing.peer.Await.field;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.TestClock;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.DiskReads;
@@ -38,6 +39,7 @@ final class ParallelReadsIT {
     private static final int KEYS = 64;
     private static final int IN_FLIGHT = 3;
 
+    private final TestClock clock = TestClock.running();
     private RunningServer server;
     private RespClient client;
 
@@ -60,8 +62,8 @@ final class ParallelReadsIT {
         flush(server);
     }
 
-    private static RunningServer start() throws IOException {
-        return RunningServer.start(SlowReads.TINY_CACHES.toArray(String[]::new));
+    private RunningServer start() throws IOException {
+        return RunningServer.start(clock, SlowReads.TINY_CACHES.toArray(String[]::new));
     }
 
     @AfterEach
@@ -241,6 +243,7 @@ final class ParallelReadsIT {
         client.succeed("CONFIG", "SET", "hash-max-listpack-entries", 0);
         send(numbered("HSET e# f v", MEMBERS));
         send(numbered("PEXPIRE e# 1", MEMBERS));
+        clock.advance(2);
         flush(server);
         Set<Boolean> ofKeys = ConcurrentHashMap.newKeySet();
         DiskReads.injectFaults(mode -> {
@@ -255,8 +258,9 @@ final class ParallelReadsIT {
             LockSupport.parkNanos(100_000);
         });
         client.succeed("DEBUG", "SET-ACTIVE-EXPIRE", 1);
-        await("the keys have expired", () -> client.call("DBSIZE").equals(4L + KEYS));
-        await("the rows are collected", () -> !hasGarbage());
+        server.awaitIdle();
+        assertEquals(4L + KEYS, client.call("DBSIZE"));
+        assertFalse(hasGarbage());
         assertEquals(Set.of(true, false), ofKeys);
     }
 
@@ -283,6 +287,7 @@ final class ParallelReadsIT {
         client.succeed("DEBUG", "SET-ACTIVE-EXPIRE", 0);
         send(numbered("HSET e# n # f v long " + "x".repeat(5000), MEMBERS));
         send(numbered("HPEXPIRE e# 1 FIELDS 1 f", MEMBERS));
+        clock.advance(2);
         flush(server);
         Set<String> onPool = ConcurrentHashMap.newKeySet();
         DiskReads.injectFaults(mode -> {
@@ -292,9 +297,8 @@ final class ParallelReadsIT {
             LockSupport.parkNanos(1_000_000);
         });
         client.succeed("DEBUG", "SET-ACTIVE-EXPIRE", 1);
-        await(
-                "the fields have expired",
-                () -> field(client.text("INFO", "stats"), "expired_subkeys").equals("" + MEMBERS));
+        server.scheduler().awaitIdle("janitor");
+        assertEquals("" + MEMBERS, field(client.text("INFO", "stats"), "expired_subkeys"));
         assertTrue(onPool.contains("removeExpired"));
 
         flush(server);
@@ -303,9 +307,8 @@ final class ParallelReadsIT {
             reads.end(ReadOptions.DISK, reads.begin(ReadOptions.DISK));
         }
         send(List.of("FT.CREATE numbers PREFIX 1 e SCHEMA n NUMERIC"));
-        await(
-                "the index is complete",
-                () -> List.of((long) MEMBERS).equals(client.call("FT.SEARCH", "numbers", "*", "LIMIT", 0, 0)));
+        server.awaitIdle();
+        assertEquals(List.of((long) MEMBERS), client.call("FT.SEARCH", "numbers", "*", "LIMIT", 0, 0));
         assertTrue(onPool.contains("loadFields"));
     }
 

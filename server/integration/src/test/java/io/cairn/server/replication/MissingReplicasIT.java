@@ -43,10 +43,12 @@ final class MissingReplicasIT {
             }
             assertTrue(call(queued, "EXEC").contains(NOREPLICAS));
             assertEquals("$1\r\nv\r\n", call(client, "GET k"));
+            server.awaitIdle();
             assertEquals(end, server.context().keyspace().end());
 
             call(client, "CONFIG SET maxmemory 0 min-replicas-to-ack 0");
-            client.await("stats", "expired_keys:1");
+            server.scheduler().awaitIdle("janitor");
+            assertEquals("1", Await.field(client.call("INFO"), "expired_keys"));
             assertEquals(OK, call(client, "SET k w"));
         }
     }

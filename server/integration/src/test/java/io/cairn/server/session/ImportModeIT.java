@@ -4,6 +4,7 @@ import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.server.RawClient;
@@ -88,11 +89,15 @@ final class ImportModeIT {
             await("the replica has all keys", () -> reader.call("DBSIZE").equals(":3\r\n"));
             assertEquals(":42\r\n", tool.call("INCR", "kept"));
             assertEquals(":1\r\n", tool.call("PERSIST", "kept"));
+            server.scheduler().awaitIdle("janitor");
             assertTrue(tool.call("INFO", "stats").contains("expired_keys:0\r\n"));
             tool.call("CONFIG", "SET", "import-mode", "no");
-            await("the expired keys are deleted", () -> reader.call("DBSIZE").equals(":1\r\n"));
+            server.scheduler().awaitIdle("janitor");
+            assertEquals("1", Await.field(tool.call("INFO"), "expired_keys_active"));
+            await(
+                    "the replica has applied the deletions",
+                    () -> reader.call("DBSIZE").equals(":1\r\n"));
             assertEquals("$2\r\n42\r\n", reader.call("GET", "kept"));
-            tool.await("stats", "expired_keys_active:1");
         }
     }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.TestClock;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.server.replication.CapabilityFilter;
@@ -13,8 +14,8 @@ import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
-import io.cairn.testing.server.FlushGate;
 import io.cairn.testing.server.RunningServer;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -145,7 +146,8 @@ class DataTypeContractIT {
     @ParameterizedTest
     @CsvSource({"rocksdb, expired_keys", "memory, expired_keys", "rocksdb, evicted_keys", "memory, evicted_keys"})
     void expiresAndIsEvicted(String engine, String counter) throws IOException {
-        try (RunningServer server = RunningServer.start("--engine", engine);
+        TestClock clock = TestClock.running();
+        try (RunningServer server = RunningServer.start(clock, "--engine", engine);
                 RespClient client = new RespClient(server.port())) {
             fill(client);
             byte[] aboveTheLimit = new byte[2 << 20];
@@ -155,14 +157,17 @@ class DataTypeContractIT {
                 for (Key key : KEYS) {
                     client.succeed("PEXPIRE", key.name(), 50);
                 }
+                clock.advance(51);
+                server.awaitIdle();
             } else {
                 String limit = engine.equals("memory") ? "maxmemory" : "maxdisk";
                 client.succeed("CONFIG", "SET", "maxmemory-policy", "volatile-random", limit, "1mb");
+                Await.await(
+                        "the keys are evicted", () -> client.succeed("DBSIZE").equals(1L));
+                server.scheduler().runRound(engine.equals("memory") ? "janitor" : "eviction");
             }
-            Await.awaitInfo(client, counter + ":" + KEYS.size() + "\r\n");
-            Await.await(
-                    "the commit of the deletions",
-                    () -> client.succeed("DBSIZE").equals(1L));
+            assertEquals("" + KEYS.size(), Await.field(client.text("INFO", "stats"), counter));
+            assertEquals(1L, client.succeed("DBSIZE"));
             assertHealthy(server, client, server.directory());
         }
     }
@@ -171,11 +176,10 @@ class DataTypeContractIT {
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory"})
     void isRecoveredAfterACrash(String engine) throws IOException {
-        FlushGate flushes = new FlushGate();
-        try (RunningServer server = RunningServer.start(flushes, "--engine", engine, "--appendfsync", "always");
+        try (RunningServer server = RunningServer.start("--engine", engine, "--appendfsync", "always");
                 RespClient client = new RespClient(server.port())) {
-            try (flushes) {
-                flushes.hold();
+            Closeable held = server.holdFlushes();
+            try (held) {
                 fill(client);
                 LiveDirectory.copy(server.directory(), path.resolve("first"));
             }

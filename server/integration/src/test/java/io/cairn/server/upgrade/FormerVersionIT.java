@@ -234,7 +234,7 @@ class FormerVersionIT {
         Flips.flip(data, "marker-of-the-random-value");
         try (RunningServer server = start(GROUP, "--dir", data.toString());
                 RespClient client = new RespClient(server.port())) {
-            Flips.scrub(client);
+            server.scrub();
             String refusal = String.valueOf(client.call("REPAIR"));
             assertTrue(refusal.contains(String.join(", ", peers)), refusal);
         }

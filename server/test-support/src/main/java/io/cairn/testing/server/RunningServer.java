@@ -12,6 +12,8 @@ import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
+import io.cairn.testing.peer.RespClient;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -145,6 +147,25 @@ public final class RunningServer implements AutoCloseable {
     /** Waits until the periodic tasks that are not held have done the work that is due. */
     public void awaitIdle() {
         scheduler().awaitIdle();
+    }
+
+    /**
+     * Holds the tasks that flush, so that later writes are only in the WAL until a memtable is full. The server can shut down
+     * without closing the result, which releases them.
+     */
+    public Closeable holdFlushes() {
+        List<TaskScheduler.Hold> holds =
+                List.of(scheduler().hold("wal-retention"), scheduler().hold("garbage"));
+        return () -> holds.forEach(TaskScheduler.Hold::close);
+    }
+
+    /** Runs SCRUB to its end. */
+    public void scrub() throws IOException {
+        scheduler().awaitIdle("scrub");
+        try (RespClient client = new RespClient(port())) {
+            client.succeed("SCRUB");
+        }
+        scheduler().awaitIdle("scrub");
     }
 
     /** Where its data is. */

@@ -8,7 +8,6 @@ import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.backup.storage.Checksums;
 import io.cairn.server.backup.tool.ToolRun;
 import io.cairn.testing.LiveDirectory;
-import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.peer.S3Server;
 import io.cairn.testing.server.RunningServer;
@@ -86,8 +85,9 @@ final class DataFilesIT {
             Path file = find(server.directory(), name);
             flipAByte(file);
             assertFails("data file " + name + " is corrupt", "take", archive(), "-p", server.port());
-            Await.awaitText("code=corrupt_data", () -> client.text("INFO", "health"));
-            Await.awaitInfo(client, "corrupt_detail:" + name);
+            server.scheduler().awaitIdle("scrub");
+            assertTrue(client.text("INFO", "health").contains("code=corrupt_data"));
+            assertTrue(client.text("INFO").contains("corrupt_detail:" + name));
             ToolRun.succeed("verify", archive());
 
             archiveWithoutVerifying(base, file);

@@ -157,18 +157,20 @@ final class BackupIT {
     /** Expired keys are counted, and kept on request; a single key is exported to a running server. */
     @Test
     void keepsExpiredKeysOnRequest() throws Exception {
-        try (RunningServer server = start("--archive-dir", archive.toString());
+        TestClock clock = TestClock.running();
+        clock.stepWall(-3_600_000); // The tools use the system clock.
+        try (RunningServer server =
+                        RunningServer.start(clock, "--backup-interval", "0", "--archive-dir", archive.toString());
                 RespClient client = new RespClient(server.port())) {
             awaitArchived(client); // The first base backup must precede the expiration.
-            long due = System.currentTimeMillis() + 3000;
+            long due = clock.wallMillis() + 1_800_000;
             client.succeed("SET", "cart:7", "apples", "PXAT", due);
             client.succeed("HSET", "hash", "field", "1", "lasting", "2");
             client.succeed("HPEXPIREAT", "hash", due, "FIELDS", 1, "field");
             client.succeed("SET", "other", "1");
             String offset = Await.field(client.text("INFO", "replication"), "master_repl_offset");
-            Await.await(
-                    "both have expired",
-                    () -> client.call("GET", "cart:7") == null && client.call("HGET", "hash", "field") == null);
+            clock.stepWall(3_600_000);
+            server.scheduler().awaitIdle("janitor");
             awaitArchived(client);
             ToolRun gone = ToolRun.of("restore", archive, directory.resolve("gone"), "--offset", offset);
             assertTrue(gone.messages().contains("2 of the keys and fields"), gone.messages());

@@ -11,6 +11,7 @@ import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RemoteSubject;
 import io.cairn.server.differential.Subject;
 import io.cairn.testing.Latin1;
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -145,6 +146,8 @@ final class FieldExpiryIT {
             await("most fields are due", () -> scanned(primary, "most").size() == more);
             await("all but one are due", () -> scanned(primary, "later").equals(List.of("still")));
             call(primary, List.of("DEBUG", "SET-ACTIVE-EXPIRE", "1"));
+            server.scheduler().awaitIdle("janitor");
+            assertEquals("" + 3 * many, Await.field(primary.info("stats"), "expired_subkeys"));
             await("all is gone there", () -> peer.call("EXISTS", "all").equals(0L));
             await("most of them are gone there", () -> peer.call("HLEN", "most").equals((long) more));
             await("all but one are gone there", () -> peer.call("HLEN", "later").equals(1L));
@@ -152,7 +155,6 @@ final class FieldExpiryIT {
                     Answers.sortedPairs(primary.call("HGETALL", "most")),
                     Answers.sortedPairs(peer.call("HGETALL", "most")));
             assertEquals(List.of(FAR_MILLIS), primary.call("HPEXPIRETIME", "later", "FIELDS", "1", "still"));
-            awaitText("expired_subkeys:" + 3 * many + "\r\n", () -> primary.info("stats"));
         }
     }
 
