@@ -2,6 +2,7 @@ package io.cairn.server.corruption;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.crash.CrashedState;
@@ -12,6 +13,7 @@ import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -23,6 +25,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -39,6 +42,9 @@ class CorruptStartupIT {
     @TempDir
     Path path;
 
+    @TempDir
+    static Path shared;
+
     private Path data;
 
     /** Something that is done to files. */
@@ -48,10 +54,9 @@ class CorruptStartupIT {
     }
 
     /** Some segments, and rows that are behind the log as after a crash. */
-    @BeforeEach
-    void fill() throws Exception {
-        data = path.resolve("data");
-        try (Node server = start();
+    @BeforeAll
+    static void fill() throws Exception {
+        try (Node server = Testbed.in(shared).startOn(shared.resolve("data"), CrashedState.DIRECTIVES);
                 RespClient client = server.connect()) {
             byte[] value = new byte[1000];
             Arrays.fill(value, (byte) 'v');
@@ -60,6 +65,12 @@ class CorruptStartupIT {
             }
             server.kill();
         }
+    }
+
+    @BeforeEach
+    void copyTheData() throws IOException {
+        data = path.resolve("data");
+        LiveDirectory.copy(shared.resolve("data"), data);
     }
 
     private Node start(String... directives) throws IOException {
@@ -91,22 +102,19 @@ class CorruptStartupIT {
         Files.write(file, Arrays.copyOf(all, all.length - bytes));
     }
 
-    /** Each damage on files as they were in the beginning. */
+    /** Corrupts a fresh copy, and starts a server in this process. The tests with a process check the exit status. */
     private void refuses(String what, String says, Change damage) throws Exception {
-        Path whole = path.resolve("whole");
-        if (!Files.exists(whole)) {
-            LiveDirectory.copy(data, whole);
-        }
         Directories.delete(data);
-        LiveDirectory.copy(whole, data);
+        copyTheData();
         damage.run();
         Map<String, Integer> before = Directories.fingerprint(data);
-        try (Node server = start()) {
-            assertFalse(server.hasStarted(), what + ": it started");
-            assertEquals(1, server.awaitExit(), what + ": status\n" + server.log());
-            String messages = server.log();
-            assertTrue(messages.contains(says), what + ": expected \"" + says + "\" in\n" + messages);
-        }
+        List<String> directives = new ArrayList<>(CrashedState.DIRECTIVES);
+        directives.addAll(List.of("--dir", data.toString()));
+        Exception refusal = assertThrows(
+                Exception.class,
+                () -> RunningServer.start(directives.toArray(String[]::new)).close(),
+                what);
+        assertTrue(refusal.getMessage().contains(says), what + ": expected \"" + says + "\" in " + refusal);
         assertEquals(before, Directories.fingerprint(data), what + ": files changed");
     }
 

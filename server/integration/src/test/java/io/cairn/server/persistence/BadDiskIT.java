@@ -13,6 +13,7 @@ import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.JavaCommand;
 import io.cairn.testing.server.RawClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,8 +40,8 @@ final class BadDiskIT {
     void startWithAllOnDisk() throws Exception {
         disk = new FaultyDisk(directory.resolve("data"), directory);
 
-        start();
-        try (RawClient wire = connect()) {
+        try (RunningServer server = RunningServer.start("--dir", disk.data().toString());
+                RawClient wire = server.connect()) {
             for (int i = 0; i < KEYS; i += 100) {
                 List<String> words = new ArrayList<>(List.of("MSET"));
                 for (int key = i; key < i + 100; key++) {
@@ -49,7 +50,7 @@ final class BadDiskIT {
                 assertEquals("+OK\r\n", wire.call(words.toArray(String[]::new)));
             }
         }
-        end(); // flushes the rows
+
         start();
     }
 

@@ -10,6 +10,7 @@ import io.cairn.testing.nodes.CrashingServer.Way;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -54,13 +55,19 @@ final class ImportCrashIT {
                 .startOrExit()) {
             assertEquals(CrashingServer.HALTED, killed.awaitExit());
         }
-        for (int start = 0; start < 2; start++) {
-            try (Node next = testbed.startOn(data, List.of());
-                    RespClient client = next.connect()) {
-                assertEquals((long) KEYS / 2, client.call("DBSIZE"));
-                assertEquals("2", client.text("GET", "k10000"));
-                assertEquals("2", client.text("GET", "k" + (10_000 + KEYS / 2 - 1)));
-            }
+        try (Node next = testbed.startOn(data, List.of())) {
+            requireAllData(next.port());
+        }
+        try (RunningServer afterAKill = RunningServer.start("--dir", data.toString())) {
+            requireAllData(afterAKill.port());
+        }
+    }
+
+    private static void requireAllData(int port) throws IOException {
+        try (RespClient client = new RespClient(port)) {
+            assertEquals((long) KEYS / 2, client.call("DBSIZE"));
+            assertEquals("2", client.text("GET", "k10000"));
+            assertEquals("2", client.text("GET", "k" + (10_000 + KEYS / 2 - 1)));
         }
     }
 }
