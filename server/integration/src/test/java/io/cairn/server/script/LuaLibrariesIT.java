@@ -1,10 +1,12 @@
 package io.cairn.server.script;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RemoteSubject;
+import io.cairn.server.differential.Subject;
 import io.cairn.server.execution.Worker;
 import io.cairn.server.lua.Lua;
 import io.cairn.server.lua.LuaString;
@@ -15,8 +17,9 @@ import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -27,6 +30,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that the Lua libraries behave as in a real server: the same expressions give the same results and errors,
@@ -36,41 +41,17 @@ final class LuaLibrariesIT {
     private static final int EXPRESSIONS = Tier.choose(200, 600);
     private static final int BATCH = 50;
 
-    /** Writes results as text, to the last bit of numbers and byte of strings, and runs a function for its results or error. */
-    private static final String PRELUDE = """
-            local function shown(value, depth)
-              local kind = type(value)
-              if kind == 'string' then
-                return (value:gsub('[^%w _.,:()-]', function(c) return string.format('%%%02x', c:byte()) end)) .. "'"
-              elseif kind == 'number' then
-                return string.format('%.17g', value)
-              elseif kind == 'table' then
-                if depth > 30 then return 'deep' end
-                local entries = {}
-                for key, entry in pairs(value) do
-                  entries[#entries + 1] = shown(key, depth + 1) .. '=' .. shown(entry, depth + 1)
-                end
-                table.sort(entries)
-                return '{' .. table.concat(entries, ';') .. '}'
-              elseif kind == 'userdata' then
-                return value == cjson.null and 'null' or kind
-              end
-              return kind == 'function' and kind or tostring(value)
-            end
-            local function keep(...) return ... end
-            local function run(expression)
-              local function listed(...) return select('#', ...), { ... } end
-              local count, results = listed(pcall(expression))
-              for i = 1, count do results[i] = shown(results[i], 0) end
-              return table.concat(results, ' | ')
-            end
-            return {
-            """;
+    /** The recorded cases of the interpreter's module, and the code that formats results. */
+    private static final Path RECORDED =
+            Path.of(System.getProperty("cairn.root"), "server/lua/src/test/resources/io/cairn/server/lua");
+
+    private static String prelude;
 
     private static Peer peer;
 
     @BeforeAll
     static void start() throws IOException {
+        prelude = Files.readString(RECORDED.resolve("prelude.lua"));
         peer = Peer.start();
     }
 
@@ -81,28 +62,34 @@ final class LuaLibrariesIT {
         }
     }
 
-    @Test
-    void fixedCasesMatchARealServer() throws IOException {
-        compare(written());
-    }
-
-    @Test
-    void fixedCasesMatchARealServerThroughEval() throws Exception {
-        try (RunningServer server = RunningServer.start("--engine", "memory");
+    /** To record new cases, add them without a result, and replace their file with the one that this test writes. */
+    @ParameterizedTest
+    @ValueSource(strings = {"language.txt", "libraries.txt"})
+    void theRecordedResultsAreThoseOfARealServerAndOfEval(String name) throws IOException {
+        List<String> recorded = Files.readAllLines(RECORDED.resolve(name), StandardCharsets.ISO_8859_1);
+        List<String> actual = evaluate(peer, recorded);
+        Path written = Files.write(
+                Files.createDirectories(Path.of("target")).resolve(name), actual, StandardCharsets.ISO_8859_1);
+        assertIterableEquals(recorded, actual, "the results of the real server are in " + written.toAbsolutePath());
+        try (RunningServer server = RunningServer.inMemory();
                 RemoteSubject client = new RemoteSubject(server.port())) {
-            peer.call("SCRIPT", "FLUSH");
-            // A script that lasts is begun again elsewhere: one by one, its settings are not left behind twice.
-            compare(written(), 1, script -> texts(client.call("EVAL", script, "0")));
+            assertIterableEquals(recorded, evaluate(client, recorded));
         }
     }
 
-    private static List<String> written() throws IOException {
-        try (InputStream lines = LuaLibrariesIT.class.getResourceAsStream("libraries.txt")) {
-            return new String(lines.readAllBytes(), StandardCharsets.ISO_8859_1)
-                    .lines()
-                    .filter(line -> !line.isBlank() && !line.startsWith("--"))
-                    .toList();
+    /** Returns the lines of a file of cases, with the results of a server. */
+    private static List<String> evaluate(Subject server, List<String> lines) {
+        server.call("SCRIPT", "FLUSH");
+        List<String> evaluated = new ArrayList<>();
+        for (String line : lines) {
+            if (line.isEmpty() || line.startsWith("--")) {
+                evaluated.add(line);
+            } else if (!line.startsWith("=> ")) {
+                String reply = (String) server.call("EVAL", prelude + "return evaluate(ARGV[1])", "0", line);
+                evaluated.addAll(List.of(line, "=> " + reply.substring(1)));
+            }
         }
+        return evaluated;
     }
 
     @Test
@@ -171,16 +158,13 @@ final class LuaLibrariesIT {
     /** Compares one after the other, from fresh states on both sides; gives the number of those that did not fail. */
     private static long compare(List<String> expressions) throws IOException {
         peer.call("SCRIPT", "FLUSH");
-        return compare(expressions, BATCH, new Expressions()::runAside);
-    }
-
-    private static long compare(List<String> expressions, int size, Function<String, List<String>> runner) {
+        Expressions state = new Expressions();
         long succeeded = 0;
         List<String> differences = new ArrayList<>();
-        for (int start = 0; start < expressions.size(); start += size) {
-            List<String> batch = expressions.subList(start, Math.min(start + size, expressions.size()));
+        for (int start = 0; start < expressions.size(); start += BATCH) {
+            List<String> batch = expressions.subList(start, Math.min(start + BATCH, expressions.size()));
             String script = script(batch);
-            List<String> ours = runner.apply(script);
+            List<String> ours = state.runAside(script);
             List<String> theirs = texts(peer.call("EVAL", script, "0"));
             for (int i = 0; i < batch.size(); i++) {
                 if (!withoutAddresses(theirs.get(i)).equals(withoutAddresses(ours.get(i)))) {
@@ -206,7 +190,7 @@ final class LuaLibrariesIT {
 
     /** A script that runs each expression for itself, with its last call as the last thing that is done, and not. */
     private static String script(List<String> expressions) {
-        StringBuilder script = new StringBuilder(PRELUDE);
+        StringBuilder script = new StringBuilder(prelude).append("return {\n");
         for (String expression : expressions) {
             script.append("run(function() ").append(expression).append(" end) .. ' || ' .. run(function() ");
             int last = expression.lastIndexOf("return ");
