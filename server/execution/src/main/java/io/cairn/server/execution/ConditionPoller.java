@@ -85,6 +85,8 @@ final class ConditionPoller implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+        await(() -> true, () -> {}); // wakes the thread
+
         Threads.join(thread);
     }
 }
