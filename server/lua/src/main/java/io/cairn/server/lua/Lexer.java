@@ -303,9 +303,9 @@ final class Lexer {
             if (ch == END) {
                 throw error("unfinished string", END);
             } else if (ch == '\n' || ch == '\r') {
-                throw error("unfinished string", STRING);
+                throw errorInString("unfinished string", quote, found);
             } else if (ch == '\\') {
-                escaped(found);
+                escaped(quote, found);
             } else {
                 found.write(ch);
                 at++;
@@ -315,7 +315,15 @@ final class Lexer {
         return unique(LuaString.of(found.toByteArray()));
     }
 
-    private void escaped(ByteArrayOutputStream found) throws SyntaxError {
+    /** Lua quotes the string as far as it has decoded it. */
+    private SyntaxError errorInString(String message, int quote, ByteArrayOutputStream found) {
+        return error(
+                message + " near '" + (char) quote
+                        + cut(LuaString.of(found.toByteArray()).latin()) + "'",
+                null);
+    }
+
+    private void escaped(int quote, ByteArrayOutputStream found) throws SyntaxError {
         at++;
         int ch = ch();
         int plain = "abfnrtv".indexOf(ch);
@@ -334,7 +342,7 @@ final class Lexer {
                 at++;
             }
             if (value > 255) {
-                throw error("escape sequence too large", STRING);
+                throw errorInString("escape sequence too large", quote, found);
             }
             found.write(value);
         } else {
