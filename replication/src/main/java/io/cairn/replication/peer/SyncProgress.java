@@ -16,10 +16,10 @@ public final class SyncProgress {
 
     private record Sample(long millis, long done) {}
 
-    private final long total;
     private final Clock clock;
     private Sample older;
     private Sample newer;
+    private long total;
     private long done;
     private boolean isFinished;
 
@@ -42,6 +42,12 @@ public final class SyncProgress {
         older = newer;
         newer = new Sample(now, done);
         return true;
+    }
+
+    /** Replaces both amounts, for a total that becomes known in parts. */
+    public synchronized void revise(long doneSoFar, long knownTotal) {
+        done = doneSoFar;
+        total = knownTotal;
     }
 
     /** Records that everything has been transferred. */

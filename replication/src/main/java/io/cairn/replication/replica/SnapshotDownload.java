@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The link thread's side of the transfer of a plain RDB stream: parses the length or EOF mark, forwards the bytes to a
  * {@link SnapshotReception} and reports the result.
  *
- * <p>The byte counters may be read by any thread.
+ * <p>The progress and the byte counters may be read by any thread.
  *
  * <p><i>Confined to the link thread.</i>
  */
@@ -29,7 +29,7 @@ final class SnapshotDownload implements Download {
     private final AtomicLong readBytes = new AtomicLong();
     private volatile long totalBytes = -1;
     private volatile SyncProgress progress;
-    private @Nullable SnapshotReception reception;
+    private volatile @Nullable SnapshotReception reception;
     private boolean cancelled;
     private long remainingBytes;
     private byte @Nullable [] mark;
@@ -51,7 +51,17 @@ final class SnapshotDownload implements Download {
 
     @Override
     public SyncProgress progress() {
+        SnapshotKeys keys = countedKeys();
+        if (keys != null) {
+            progress.revise(keys.loaded(), keys.announced());
+        }
         return progress;
+    }
+
+    /** Returns the keys if progress is measured in them, because the snapshot has no length. */
+    private @Nullable SnapshotKeys countedKeys() {
+        SnapshotReception receiving = reception;
+        return receiving == null || totalBytes >= 0 ? null : receiving.keys();
     }
 
     @Override
@@ -61,7 +71,8 @@ final class SnapshotDownload implements Download {
 
     @Override
     public long done() {
-        return readBytes();
+        SnapshotKeys keys = countedKeys();
+        return keys == null ? readBytes() : keys.loaded();
     }
 
     @Override

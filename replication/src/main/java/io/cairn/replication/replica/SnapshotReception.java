@@ -2,8 +2,6 @@ package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Staging;
-import io.cairn.snapshot.rdb.RdbFields;
-import io.cairn.snapshot.rdb.RdbOrigin;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbReader;
 import java.io.IOException;
@@ -47,6 +45,7 @@ final class SnapshotReception implements Runnable {
     private final byte @Nullable [] mark;
     private final RdbReadOptions options;
     private final Outcome outcome;
+    private final SnapshotKeys keys = new SnapshotKeys();
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition arrived;
@@ -67,6 +66,10 @@ final class SnapshotReception implements Runnable {
         this.options = options;
         this.outcome = outcome;
         this.arrived = engine.clock().newCondition(lock);
+    }
+
+    SnapshotKeys keys() {
+        return keys;
     }
 
     /** Queues a copy of the bytes. Returns false if the link should stop reading until {@link Outcome#hasSpace}. */
@@ -124,10 +127,9 @@ final class SnapshotReception implements Runnable {
         try {
             staging = engine.stage(id, offset);
             RdbReader reader = new RdbReader(this::take, options);
-            RdbFields fields = new RdbFields();
-            reader.read(staging.sink(), fields);
+            reader.read(staging.sink(), keys);
             ByteBuffer rest = withoutMark(reader.rest());
-            staging.complete(fields.origin().map(RdbOrigin::streamDb).orElse(-1));
+            staging.complete(keys.streamDb());
             outcome.complete(staging, rest, reader.keys(), reader.position());
         } catch (IOException | RuntimeException e) {
             if (staging != null) {
