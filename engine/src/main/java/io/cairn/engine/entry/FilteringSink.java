@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.util.BitSet;
 
 /**
- * Passes on the keys that a subclass accepts, and all libraries and slot imports. Access statistics are dropped.
+ * Passes on the keys that a subclass accepts, and all libraries, indexes and slot imports. Access statistics are dropped.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -20,8 +20,10 @@ public abstract class FilteringSink implements EntrySink {
         this.selected = sink;
     }
 
-    /** Called once at the start of each key, before its value is read. */
-    protected abstract boolean accepts(int db, byte[] key, long expireAtMillis);
+    /** Called once at the start of each key, before its value is read. By default all keys are accepted. */
+    protected boolean accepts(int db, byte[] key, long expireAtMillis) {
+        return true;
+    }
 
     private EntrySink select(int db, byte[] key, long expireAtMillis) {
         selected = accepts(db, key, expireAtMillis) ? sink : DISCARD;

@@ -84,6 +84,9 @@ public final class Capabilities {
     /** The start of a message with a {@link io.cairn.engine.keyspace.hint.HintBlock} in Base64. */
     public static final String HINTS = "HINTS ";
 
+    /** The Valkey version whose snapshots this node can load. */
+    public static final String VALKEY_VERSION = "9.0.0";
+
     private Capabilities() {}
 
     /** Returns the newest of this release's types that another node supports, given the code that it has announced. */

@@ -1,5 +1,6 @@
 package io.cairn.replication.replica;
 
+import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
 import java.io.IOException;
@@ -245,7 +246,7 @@ final class DualChannel {
         }
         words.addAll(
                 mainClientId == null
-                        ? List.of("version", Handshake.VALKEY_VERSION)
+                        ? List.of("version", Capabilities.VALKEY_VERSION)
                         : List.of("main-ch-client-id", mainClientId));
         opened.send(Handshake.command(words.toArray(String[]::new)));
     }

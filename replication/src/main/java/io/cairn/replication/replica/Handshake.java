@@ -56,9 +56,6 @@ final class Handshake {
 
     private static final Logger LOG = LoggerFactory.getLogger(Handshake.class);
 
-    /** The Valkey version whose snapshots this node can load. */
-    static final String VALKEY_VERSION = "9.0.0";
-
     private final ReplicationSettings settings;
     private final WalIdentity own;
     private final long position;
@@ -281,7 +278,7 @@ final class Handshake {
         // Valkey 9 sends hash field expiration only to replicas that announce a version that can load it. Redis rejects
         // this option along with all others in the same command, so it is sent separately.
         awaited.add(Step.VERSION);
-        messages.add(command("REPLCONF", "version", VALKEY_VERSION));
+        messages.add(command("REPLCONF", "version", Capabilities.VALKEY_VERSION));
         String nodeId = settings.clusterNodeId();
         if (nodeId != null) {
             // A replica without a node id is never asked to take over.

@@ -3,11 +3,11 @@ package io.cairn.snapshot.digest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key or function library that differs between two keyspaces.
+ * A key, function library or search index that differs between two keyspaces.
  *
  * <p><i>Immutable.</i>
  *
- * @param db the database, or {@link KeyDigests#LIBRARIES}
+ * @param db the database, {@link KeyDigests#LIBRARIES} or {@link KeyDigests#INDEXES}
  * @param key the name in printable form
  */
 public record Difference(int db, String key, String description) {
@@ -19,11 +19,21 @@ public record Difference(int db, String key, String description) {
         String description = one == null || other == null
                 ? "only on the " + (one == null ? otherSide : oneSide)
                 : one.difference(oneSide, other, otherSide);
+        return of(db, key, description);
+    }
+
+    /** Creates the difference of a key with a binary name. */
+    public static Difference of(int db, byte[] key, String description) {
         return new Difference(db, KeyText.of(key, MAX_NAME_BYTES), description);
     }
 
     @Override
     public String toString() {
-        return (db == KeyDigests.LIBRARIES ? "library=" : "db=" + db + " key=") + key + " " + description;
+        String kind = switch (db) {
+            case KeyDigests.LIBRARIES -> "library=";
+            case KeyDigests.INDEXES -> "index=";
+            default -> "db=" + db + " key=";
+        };
+        return kind + key + " " + description;
     }
 }

@@ -43,7 +43,16 @@ public final class DumpDigest extends KeyDigests {
 
     /** Creates an empty digest. */
     public DumpDigest() {
-        super(0);
+        this(false);
+    }
+
+    private DumpDigest(boolean convertsJson) {
+        super(0, convertsJson);
+    }
+
+    /** Creates an empty digest for data that any server has saved. It parses JSON documents, which takes longer. */
+    public static DumpDigest ofAnyServer() {
+        return new DumpDigest(true);
     }
 
     @Override

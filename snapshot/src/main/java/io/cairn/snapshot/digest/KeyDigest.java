@@ -29,6 +29,10 @@ public record KeyDigest(String type, long expireAtMillis, long elements, long hi
         if (elements != other.elements) {
             return type + " elements " + side + "=" + elements + " " + otherSide + "=" + other.elements;
         }
-        return type.equals(KeyDigests.LIBRARY_TYPE) ? "code differs" : type + " value differs elements=" + elements;
+        return switch (type) {
+            case KeyDigests.LIBRARY_TYPE -> "code differs";
+            case KeyDigests.INDEX_TYPE -> "definition differs";
+            default -> type + " value differs elements=" + elements;
+        };
     }
 }

@@ -8,6 +8,7 @@ import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.types.json.JsonType;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,7 +37,11 @@ public abstract class KeyDigests implements EntrySink {
     /** The database number under which function libraries are reported. */
     public static final int LIBRARIES = -1;
 
+    /** The database number under which {@link KeyCopies} reports search indexes. */
+    public static final int INDEXES = -2;
+
     static final String LIBRARY_TYPE = "library";
+    static final String INDEX_TYPE = "index";
 
     private static final int NO_EXPIRY = -1;
     private static final int PART_BYTES = 4096 * Fingerprint.BLOCK_BYTES;
@@ -47,6 +52,7 @@ public abstract class KeyDigests implements EntrySink {
     private final Fingerprint keyHash = new Fingerprint();
     private final Fingerprint elementHash = new Fingerprint();
     private final long nowMillis;
+    private final boolean convertsJson;
     private int db;
     private byte[] key = {};
     private long expireAtMillis;
@@ -60,7 +66,13 @@ public abstract class KeyDigests implements EntrySink {
 
     /** Creates a sink that leaves out the idempotent messages that have expired at a Unix time; none for 0. */
     protected KeyDigests(long nowMillis) {
+        this(nowMillis, false);
+    }
+
+    /** @param convertsJson whether documents may come from other servers, which encode and print them differently */
+    KeyDigests(long nowMillis, boolean convertsJson) {
         this.nowMillis = nowMillis;
+        this.convertsJson = convertsJson;
     }
 
     /** Called for each complete key, and for each function library with the database {@link #LIBRARIES}. */
@@ -79,12 +91,13 @@ public abstract class KeyDigests implements EntrySink {
 
     /** Digests an index definition like a library. {@link #index} does not, because RDB files usually omit them. */
     protected final void digestIndex(IndexDefinition index) throws IOException {
-        keyHash.reset(LIBRARIES).add(index.encode()).finish();
         // The prefix sorts after the name of every library.
-        key(
-                LIBRARIES,
-                ByteText.bytes("~" + index.name()),
-                new KeyDigest("index", NO_EXPIRY, 1, keyHash.high(), keyHash.low()));
+        key(LIBRARIES, ByteText.bytes("~" + index.name()), digestOf(index));
+    }
+
+    final KeyDigest digestOf(IndexDefinition index) {
+        keyHash.reset(LIBRARIES).add(index.encode()).finish();
+        return new KeyDigest(INDEX_TYPE, NO_EXPIRY, 1, keyHash.high(), keyHash.low());
     }
 
     @Override
@@ -129,6 +142,18 @@ public abstract class KeyDigests implements EntrySink {
     public final void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value)
             throws IOException {
         begin(db, key, expireAtMillis, type, 1);
+        if (convertsJson && type == ValueType.JSON) {
+            TextFingerprint text = new TextFingerprint(keyHash.add(JsonType.WRITTEN_VERSION));
+            JsonType.writeCanonical(value, text);
+            text.finish();
+        } else {
+            addFields(value);
+        }
+        counted(0);
+        end();
+    }
+
+    private void addFields(ModuleValue value) throws IOException {
         keyHash.add(value.version());
         for (ModuleValue.Field field = value.next(); field != null; field = value.next()) {
             if (field instanceof ModuleValue.Int integer) {
@@ -139,8 +164,6 @@ public abstract class KeyDigests implements EntrySink {
                 consumed(addParts(text.length(), text.bytes()));
             }
         }
-        counted(0);
-        end();
     }
 
     @Override

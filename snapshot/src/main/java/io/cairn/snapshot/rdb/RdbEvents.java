@@ -35,6 +35,12 @@ public interface RdbEvents {
                 .warn("key of an unsupported type skipped type=\"{}\" db={} key={}", type, db, KeyText.of(key));
     }
 
+    /** Data that an unknown module keeps outside of keys was skipped, such as the indexes of Valkey Search. */
+    default void unsupportedModuleData(String type, long bytes) {
+        LoggerFactory.getLogger(RdbEvents.class)
+                .warn("auxiliary data of an unsupported module skipped type={} bytes={}", type, bytes);
+    }
+
     /** Whether an auxiliary field says that commands follow the snapshot, in Redis 7.0 or in earlier versions. */
     static boolean announcesCommands(String name, byte[] value) {
         return (name.equals("aof-base") || name.equals("aof-preamble")) && value.length == 1 && value[0] == '1';

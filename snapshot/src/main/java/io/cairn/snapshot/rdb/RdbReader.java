@@ -103,7 +103,7 @@ public final class RdbReader {
                 case RdbCodes.OPCODE_SELECTDB -> db = database();
                 case RdbCodes.OPCODE_RESIZEDB -> events.databaseSize(db, source.length(), source.length());
                 case RdbCodes.OPCODE_AUX -> aux(sink, events, KeyText.of(source.string()), source.string());
-                case RdbCodes.OPCODE_MODULE_AUX -> moduleData(sink);
+                case RdbCodes.OPCODE_MODULE_AUX -> moduleData(sink, events);
                 case RdbCodes.OPCODE_KEY_META -> {
                     if (RdbCodes.isValkey(version)) {
                         slotImport(sink);
@@ -386,7 +386,7 @@ public final class RdbReader {
     }
 
     /** Reads auxiliary module data: the module id, the tagged "when" value, then tagged values up to an end tag. */
-    private void moduleData(EntrySink sink) throws IOException {
+    private void moduleData(EntrySink sink, RdbEvents events) throws IOException {
         long from = source.position();
         ModuleId module = ModuleId.of(source.number());
         if (source.length() != RdbCodes.MODULE_UINT) {
@@ -402,10 +402,7 @@ public final class RdbReader {
             return;
         }
         skipTagged();
-        log.warn(
-                "auxiliary data of an unsupported module skipped type={} bytes={}",
-                module.name(),
-                source.position() - from);
+        events.unsupportedModuleData(module.name(), source.position() - from);
     }
 
     /** Skips the module metadata of the next key: a count of classes, each with four bytes and tagged values. */

@@ -549,6 +549,8 @@ class ArchitectureTest {
                 .resideOutsideOfPackages("io.cairn.server.search..", Module.BENCH.packages())
                 .and()
                 .haveNameNotMatching("io.cairn.server.SearchModule.*")
+                .and()
+                .haveNameNotMatching("io.cairn.server.rdb.report.IndexEstimate.*") // only tools load it
                 .should()
                 .dependOnClassesThat(resideInAnyPackage("io.cairn.server.search..", "org.apache.lucene.."))
                 .because("a server without an index loads none of these classes")

@@ -33,7 +33,7 @@ final class CanonicalWriter {
     private final TextBuffer text;
     private final int maxDepth;
     private final LongConsumer reserve;
-    private final @Nullable TextSplitter overflow;
+    private final @Nullable TextOutput overflow;
     private int[] members = new int[32]; // The starts of the members of all open objects.
     private int memberCount;
     private int[] firstMembers = new int[8]; // For each open container, its first index in members, or IN_ARRAY.
@@ -44,7 +44,7 @@ final class CanonicalWriter {
     private boolean hasOverflowed;
     private char highSurrogate;
 
-    CanonicalWriter(int capacity, int maxDepth, LongConsumer reserve, @Nullable TextSplitter overflow) {
+    CanonicalWriter(int capacity, int maxDepth, LongConsumer reserve, @Nullable TextOutput overflow) {
         this.text = new TextBuffer(capacity, reserve);
         this.maxDepth = maxDepth;
         this.reserve = reserve;

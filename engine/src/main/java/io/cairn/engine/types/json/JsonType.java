@@ -35,7 +35,8 @@ import java.util.function.LongSupplier;
 public enum JsonType implements ModuleType {
     INSTANCE;
 
-    private static final int WRITTEN_VERSION = 3;
+    /** The encoding in which Cairn saves documents. */
+    public static final int WRITTEN_VERSION = 3;
 
     /** Far beyond what any server lets clients create. It bounds the memory that a corrupt value can take. */
     private static final int MAX_LOADED_DEPTH = 10_000;
@@ -75,11 +76,26 @@ public enum JsonType implements ModuleType {
             }
             splitter.finish(text.bytes(), 0, text.length());
         } catch (InvalidJsonException e) {
-            throw new ModuleValue.InvalidException("invalid JSON document: " + e.problem());
+            throw invalid(e);
         }
         Document document = new Document(target, builder.result(), builder.inputBytes());
         document.root(builder.result());
         return document.metaRow(expireAtMillis);
+    }
+
+    /** Converts a value in any encoding to the text that Cairn would store and save. */
+    public static void writeCanonical(ModuleValue value, TextOutput output) throws IOException {
+        CanonicalWriter writer = new CanonicalWriter(0, MAX_LOADED_DEPTH, TextBuffer.UNRESERVED, output);
+        try {
+            read(value, writer);
+        } catch (InvalidJsonException e) {
+            throw invalid(e);
+        }
+        output.write(writer.text().bytes(), 0, writer.text().length());
+    }
+
+    private static IOException invalid(InvalidJsonException cause) {
+        return new ModuleValue.InvalidException("invalid JSON document: " + cause.problem());
     }
 
     private static void read(ModuleValue value, CanonicalWriter writer) throws IOException {

@@ -8,7 +8,7 @@ import java.util.BitSet;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class TextSplitter {
+final class TextSplitter implements TextOutput {
     /** Receives the pieces. A member's name and colon lie between {@code name} and {@code from}. */
     interface Listener {
         /** Receives a whole value. */
@@ -38,7 +38,8 @@ final class TextSplitter {
     }
 
     /** Takes a part of the text that is not the last. */
-    void write(byte[] text, int from, int to) {
+    @Override
+    public void write(byte[] text, int from, int to) {
         pending.add(text, from, to);
         if (pending.length() / 2 >= leftOver) { // A very long name is not scanned again for each part.
             pending.removeFirst(split(pending.bytes(), 0, pending.length(), false));

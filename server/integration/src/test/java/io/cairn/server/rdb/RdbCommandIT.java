@@ -58,7 +58,7 @@ class RdbCommandIT {
                 "db=99 key=100% only on the right\n",
                 CommandRun.of("rdb", "diff", first, more).exited(1).out());
         assertEquals(
-                "{\"different_keys\":1,\"differences\":[{\"db\":99,\"key\":\"100%\",\"description\":\"only on the left\"}]}\n",
+                "{\"different_keys\":1,\"differences\":[{\"db\":99,\"key\":\"100%\",\"description\":\"only on the left\"}],\"explained_differences\":0}\n",
                 CommandRun.of("rdb", "diff", "--json", more, first).exited(1).out());
         CommandRun.of("rdb", "diff", "--limit", 0, first, more).exited(1).assertOneLine("0 of 1", "--limit");
     }

@@ -1,15 +1,18 @@
 package io.cairn.server.persistence;
 
 import io.cairn.engine.directory.InitialData;
+import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FilteringSink;
 import io.cairn.engine.entry.FunctionLibrary;
+import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.offline.LoadSteps;
 import io.cairn.snapshot.digest.Difference;
 import io.cairn.snapshot.digest.ExternalSort;
 import io.cairn.snapshot.digest.KeyCopies;
 import io.cairn.snapshot.digest.KeyCopies.Copy;
 import io.cairn.snapshot.digest.KeyDigests;
+import io.cairn.snapshot.digest.KeyText;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import java.io.IOException;
@@ -29,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * Loads several dump files, such as those of the shards of a cluster, into one keyspace. They may be compressed.
  *
  * <ol>
- *   <li>Read all files, which verifies them, and find the keys and libraries that more than one file has.
+ *   <li>Read all files, which verifies them, and find the keys, libraries and indexes that more than one file has.
  *   <li>Choose one copy of each, or fail if the copies differ and there is no {@link Preference}.
  *   <li>Read the files again, and load everything except the other copies.
  * </ol>
@@ -61,6 +64,9 @@ public final class DumpMerge implements InitialData {
 
     /** The file that supplies each library. */
     private final Map<String, Integer> libraries = new HashMap<>();
+
+    /** The file that supplies each search index. */
+    private final Map<String, Integer> searchIndexes = new HashMap<>();
 
     private @Nullable Difference firstConflict;
     private long conflicts;
@@ -125,12 +131,12 @@ public final class DumpMerge implements InitialData {
         return new IOException("file " + file + " cannot be loaded: " + cause.getMessage(), cause);
     }
 
-    /** The number of keys that several files have with the same content. Libraries do not count. */
+    /** The number of keys that several files have with the same content. Libraries and indexes do not count. */
     public long duplicates() {
         return duplicates;
     }
 
-    /** The number of keys and libraries that differ between files. */
+    /** The number of keys, libraries and indexes that differ between files. */
     public long conflicts() {
         return conflicts;
     }
@@ -178,18 +184,21 @@ public final class DumpMerge implements InitialData {
                 Copy chosen = preference.choose(live);
                 if (db == KeyDigests.LIBRARIES) {
                     chooseLibrary(new String(name, StandardCharsets.US_ASCII), chosen, copies.size());
+                } else if (db == KeyDigests.INDEXES) {
+                    chooseSearchIndex(name, chosen, copies.size());
                 }
                 if (live.size() == 1) {
                     return; // the load skips expired copies anyway
                 }
+                boolean isKey = db >= 0;
                 Copy differing = Preference.differing(live);
                 if (differing == null) {
-                    duplicates += db == KeyDigests.LIBRARIES ? 0 : 1;
+                    duplicates += isKey ? 1 : 0;
                 } else if (conflicts++ == 0) {
                     firstConflict = keys.conflict(db, name, live.get(0), differing);
                 }
                 for (Copy copy : live) {
-                    if (db != KeyDigests.LIBRARIES && copy.file() != chosen.file()) {
+                    if (isKey && copy.file() != chosen.file()) {
                         skipped.add(ByteBuffer.allocate(Long.BYTES)
                                 .putLong(copy.position())
                                 .array());
@@ -215,6 +224,16 @@ public final class DumpMerge implements InitialData {
         }
     }
 
+    private void chooseSearchIndex(byte[] name, Copy chosen, int copies) {
+        searchIndexes.put(ByteText.of(name), chosen.file());
+        if (copies < readers.size()) {
+            LOG.warn(
+                    "only some files have this search index, but it will cover the keys of all index={} file={}",
+                    KeyText.of(name),
+                    data.files().get(chosen.file()));
+        }
+    }
+
     /** The first reading of one file. */
     private final class Check implements RdbEvents {
         private final int index;
@@ -229,12 +248,7 @@ public final class DumpMerge implements InitialData {
         /** Returns the length of the RDB data. */
         long run(KeyCopies keys) throws IOException {
             Path file = data.files().get(index);
-            EntrySink sink = new FilteringSink(keys.sink(index, () -> keyStart)) {
-                @Override
-                protected boolean accepts(int db, byte[] key, long expireAtMillis) {
-                    return true;
-                }
-
+            EntrySink sink = new FilteringSink(keys.sink(index, () -> keyStart, -1)) {
                 /** The keys of these slots are incomplete, and a node that is not importing them deletes them. */
                 @Override
                 public void arriving(String move, BitSet slots) throws IOException {
@@ -270,6 +284,11 @@ public final class DumpMerge implements InitialData {
 
         @Override
         public void unsupported(int db, byte[] key, String type, long bytes) {
+            // The second reading logs it.
+        }
+
+        @Override
+        public void unsupportedModuleData(String type, long bytes) {
             // The second reading logs it.
         }
     }
@@ -322,6 +341,13 @@ public final class DumpMerge implements InitialData {
         public void library(byte[] code) throws IOException {
             if (libraries.getOrDefault(FunctionLibrary.of(code).name(), index) == index) {
                 super.library(code);
+            }
+        }
+
+        @Override
+        public void index(IndexDefinition definition) throws IOException {
+            if (searchIndexes.getOrDefault(definition.name(), index) == index) {
+                super.index(definition);
             }
         }
 

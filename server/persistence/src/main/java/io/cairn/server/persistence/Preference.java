@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which file supplies a key or a function library that differs between dump files.
+ * Which file supplies a key, a function library or a search index that differs between dump files.
  *
  * <p><i>Immutable.</i>
  */
@@ -25,7 +25,7 @@ public enum Preference {
     /** Returns a copy that differs from the first one, or null if all are equal. */
     public static @Nullable Copy differing(List<Copy> copies) {
         for (Copy copy : copies) {
-            if (!copy.digest().equals(copies.get(0).digest())) {
+            if (!copy.matches(copies.get(0))) {
                 return copy;
             }
         }

@@ -68,8 +68,8 @@ import picocli.CommandLine.Parameters;
                     + " detected automatically. Command files are executed in order, after at most one dump file.",
             "",
             "Several dump files, such as those of the shards of a cluster, are merged. They may be compressed with gzip,"
-                    + " and a directory stands for the dump files in it. All are verified before anything is loaded. A key"
-                    + " or function library that differs between two of them is an error, unless --prefer is given.",
+                    + " and a directory stands for the dump files in it. All are verified before anything is loaded. A key,"
+                    + " function library or search index that differs between two of them is an error, unless --prefer is given.",
             "",
             "Run the same command again to resume after an interruption. A server does not start on the directory"
                     + " until the load is complete."
@@ -109,7 +109,7 @@ public final class LoadTool implements Callable<Integer> {
             names = "--prefer",
             paramLabel = "WHICH",
             description =
-                    "Take a key or library that differs between dump files from the first or the last file that has it")
+                    "Take a key, library or index that differs between dump files from the first or the last file that has it")
     private Preference preference = Preference.NONE;
 
     @Option(
@@ -208,7 +208,7 @@ public final class LoadTool implements Callable<Integer> {
             sayIfAny(skipped.expired(), "expired keys were skipped");
             sayIfAny(skipped.errors(), "commands failed and were skipped");
             sayIfAny(skipped.duplicates(), "keys were equal in several files, and were loaded once");
-            sayIfAny(skipped.conflicts(), "keys or libraries differed between files, and --prefer decided");
+            sayIfAny(skipped.conflicts(), "keys, libraries or indexes differed between files, and --prefer decided");
             say(String.format(Locale.ROOT, "%,d keys in %s, after %.1f s", into.keys(), options.directory(), seconds));
             if (json.isSet()) {
                 console.json(new Result(

@@ -19,8 +19,8 @@ import picocli.CommandLine.Parameters;
         name = "digest",
         description = {
             "Verifies RDB files and prints a digest of the contents of each.",
-            "Files in which cairn rdb diff finds no difference have the same digest. Memory use does not grow with the"
-                    + " number of keys."
+            "Files in which cairn rdb diff --strict finds no difference have the same digest. It does not cover search"
+                    + " indexes. Memory use does not grow with the number of keys."
         })
 @Examples("cairn rdb digest redis.rdb cairn.rdb")
 final class DigestCommand implements Callable<Integer> {
@@ -39,7 +39,7 @@ final class DigestCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         for (Path file : RdbScan.files(files, console)) {
-            DumpDigest digest = new DumpDigest();
+            DumpDigest digest = DumpDigest.ofAnyServer();
             RdbScan.read(file, digest, console);
             DumpDigest.Sum sum = digest.sum();
             if (json.isSet()) {

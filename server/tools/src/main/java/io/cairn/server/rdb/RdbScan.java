@@ -45,7 +45,14 @@ final class RdbScan {
     }
 
     static void read(Path file, EntrySink sink, Console console) throws IOException {
-        read(file, sink, RdbEvents.NONE, OPTIONS, console);
+        RdbEvents events = new RdbEvents() {
+            @Override
+            public void unsupportedModuleData(String type, long bytes) {
+                console.say(
+                        "ignoring " + bytes + " bytes of auxiliary data of the unknown module " + type + " in " + file);
+            }
+        };
+        read(file, sink, events, OPTIONS, console);
     }
 
     static void read(Path file, EntrySink sink, RdbEvents events, RdbReadOptions options, Console console)

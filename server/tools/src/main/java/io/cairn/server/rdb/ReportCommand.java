@@ -40,8 +40,8 @@ import picocli.CommandLine.Spec;
         name = "report",
         description = {
             "Shows what a data set consists of, and the disk space and memory that Cairn needs for it.",
-            "The report has the keys and bytes by type and by prefix, the largest keys, and the keys that Cairn cannot"
-                    + " load. Several sources count as one data set, such as the shards of a cluster."
+            "The report has the keys and bytes by type and by prefix, the largest keys, the search indexes, and the keys"
+                    + " that Cairn cannot load. Several sources count as one data set, such as the shards of a cluster."
         },
         footer = {
             "",

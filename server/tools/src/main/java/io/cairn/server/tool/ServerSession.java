@@ -1,5 +1,7 @@
 package io.cairn.server.tool;
 
+import io.cairn.engine.entry.ValueType;
+import io.cairn.replication.peer.Capabilities;
 import io.cairn.server.peers.PeerConnection;
 import io.cairn.snapshot.rdb.RdbInput;
 import java.io.Closeable;
@@ -26,6 +28,17 @@ public final class ServerSession implements Closeable {
 
     /** The pipeline depth of {@link #sendOneOfMany}. */
     private static final int MAX_UNANSWERED = 100;
+
+    /**
+     * Valkey needs the version to send expiring hash fields, and Cairn the capabilities to send its search indexes. Redis
+     * rejects the version, and before 6.2 also rdb-only, so each is a command of its own.
+     */
+    private static final String[][] SNAPSHOT_OPTIONS = {
+        {"REPLCONF", "capa", "eof", "capa", Capabilities.FORMER_IDS, "capa", Capabilities.NACKED_ENTRIES},
+        {"REPLCONF", "capa", Capabilities.TYPES + ValueType.NEWEST.code()},
+        {"REPLCONF", "version", Capabilities.VALKEY_VERSION},
+        {"REPLCONF", "rdb-only", "1"}
+    };
 
     private final PeerConnection connection;
     private final String address;
@@ -184,11 +197,11 @@ public final class ServerSession implements Closeable {
      * @throws RefusedException if the server does not send one
      */
     public RdbInput snapshot() throws IOException {
-        for (String[] option : new String[][] {{"REPLCONF", "capa", "eof"}, {"REPLCONF", "rdb-only", "1"}}) {
+        for (String[] option : SNAPSHOT_OPTIONS) {
             try {
                 call(option);
             } catch (RefusedException e) {
-                if (!e.error().contains("Unrecognized REPLCONF option")) { // Redis before 6.2 sends the stream too
+                if (!e.error().contains("Unrecognized REPLCONF option")) {
                     throw e;
                 }
             }

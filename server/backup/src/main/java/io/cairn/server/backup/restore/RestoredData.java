@@ -13,6 +13,8 @@ import io.cairn.engine.keyspace.batch.DryRun;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.types.DataTypes;
+import io.cairn.engine.types.IndexDefinitions;
+import io.cairn.engine.types.Libraries;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.Configuration;
@@ -170,6 +172,17 @@ public final class RestoredData implements Closeable {
     private static byte[] bytes(Reply reply) {
         Reply.Bulk bulk = (Reply.Bulk) reply;
         return Arrays.copyOfRange(bulk.bytes(), bulk.from(), bulk.to());
+    }
+
+    /** Whether there are function libraries, which {@link #each} does not export. */
+    public boolean hasLibraries() {
+        return Libraries.exist(engine.keyspace().store());
+    }
+
+    /** Whether there are search indexes, which only {@link #dump} exports, and only with rdb-search-indexes. */
+    public boolean hasIndexes() {
+        return IndexDefinitions.exist(
+                engine.keyspace().state(), engine.keyspace().store());
     }
 
     /** Writes all keys to a dump file; returns their number. */

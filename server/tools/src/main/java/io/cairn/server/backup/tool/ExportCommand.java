@@ -6,6 +6,7 @@ import io.cairn.platform.threads.Threads;
 import io.cairn.server.backup.restore.RestoredData;
 import io.cairn.server.backup.storage.Locations;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.config.Directives;
 import io.cairn.server.execution.Worker;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
@@ -115,9 +116,22 @@ final class ExportCommand implements Callable<Integer> {
                         report(sent, "sent");
                     }
                 }
+                if (pattern.equals("*")) {
+                    sayWhatIsOmitted(from, configuration);
+                }
                 return 0;
             }
         });
+    }
+
+    private void sayWhatIsOmitted(RestoredData from, Configuration configuration) {
+        if (dump == null && from.hasLibraries()) {
+            console.say("function libraries were not exported; --dump includes them");
+        }
+        if ((dump == null || !configuration.isYes(Directives.RDB_SEARCH_INDEXES)) && from.hasIndexes()) {
+            console.say(
+                    "search indexes were not exported; --dump includes them if --config has rdb-search-indexes yes");
+        }
     }
 
     private RestoredData open(Configuration configuration) throws IOException {

@@ -7,13 +7,15 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
 /**
  * Adds up keys by the leading segments of their names, in bounded memory.
  *
  * <p>A segment ends with a separator or with the name. One that looks like an ID counts as {@code *}, so that
- * {@code user:17:cart} and {@code user:18:cart} have the prefix {@code user:*:cart}.
+ * {@code user:17:cart} and {@code user:18:cart} have the prefix {@code user:*:cart}. So does an ID within a segment, as in
+ * {@code celery-task-meta-*}.
  *
  * <p>When there are too many prefixes, the smaller half is forgotten, as in lossy counting. Their keys still count for
  * the shorter prefixes. One that returns starts from 0, and knows how many bytes it may have lost. That amount protects it
@@ -22,6 +24,16 @@ import java.util.stream.LongStream;
 final class PrefixTree {
     private static final int MAX_SEGMENT_BYTES = 64;
     private static final int MIN_HEX_ID_BYTES = 8;
+
+    /** Longer than a segment is shown, so that an ID that begins there is seen in full. */
+    private static final int MAX_SEARCHED_BYTES = 4 * MAX_SEGMENT_BYTES;
+
+    /** A UUID; a word that is a number, a hexadecimal hash or a long random token; or a long number within a word. */
+    private static final String ID = "(?:\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}"
+            + "|(?<!\\p{Alnum})(?=\\p{Alpha}*+\\d)(?:\\d++|\\p{XDigit}{8,}+|\\p{Alnum}{20,}+)(?!\\p{Alnum})"
+            + "|\\d{4,}+)";
+
+    private static final Pattern IDS = Pattern.compile(ID + "(?:[-_.]" + ID + ")*+");
 
     private static final class Node {
         private Map<String, Node> children = new HashMap<>(0);
@@ -82,9 +94,21 @@ final class PrefixTree {
         if (isId(name, from, to)) {
             return "*" + separator;
         }
-        return new String(name, from, Math.min(to - from, MAX_SEGMENT_BYTES), StandardCharsets.ISO_8859_1)
-                + (to - from > MAX_SEGMENT_BYTES ? "*" : "")
-                + separator;
+        String text = new String(name, from, Math.min(to - from, MAX_SEARCHED_BYTES), StandardCharsets.ISO_8859_1);
+        if (hasDigit(text)) {
+            text = IDS.matcher(text).replaceAll("*");
+        }
+        boolean isCut = text.length() > MAX_SEGMENT_BYTES || (to - from > MAX_SEARCHED_BYTES && !text.endsWith("*"));
+        return text.substring(0, Math.min(text.length(), MAX_SEGMENT_BYTES)) + (isCut ? "*" : "") + separator;
+    }
+
+    private static boolean hasDigit(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) >= '0' && text.charAt(i) <= '9') {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Recognizes numbers, dates, UUIDs and hexadecimal hashes, also within the braces of a hash tag. */

@@ -11,6 +11,7 @@ import java.util.List;
  * @param keys the keys that a load would store
  * @param expiringKeys those of them that have a TTL
  * @param expiredKeys the keys that a load would skip
+ * @param notes what the report does not know or leaves out
  */
 public record Report(
         List<String> sources,
@@ -23,17 +24,30 @@ public record Report(
         List<Type> types,
         List<Prefix> prefixes,
         List<LargeKey> largestKeys,
-        List<Unloadable> unloadable) {
+        List<Unloadable> unloadable,
+        List<Index> indexes,
+        List<String> notes) {
     /**
      * The resources for one node.
      *
-     * @param diskBytes the data directory after {@code cairn load}
-     * @param diskToProvideBytes the file system, with room for compactions and the WAL
+     * @param diskBytes the data directory after {@code cairn load}, before the search indexes are built
+     * @param diskToProvideBytes the file system, with room for compactions, search indexes and the WAL
      * @param memoryBudgetBytes the least {@code memory-budget}, without room for hot data
      * @param databases the least value of that directive
+     * @param searchIndexBytes the files of all search indexes
+     * @param graphBytes the part of those that must fit into the page cache
      */
     public record Estimate(
-            long diskBytes, long diskToProvideBytes, long filterAndIndexBytes, long memoryBudgetBytes, int databases) {}
+            long diskBytes,
+            long diskToProvideBytes,
+            long filterAndIndexBytes,
+            long memoryBudgetBytes,
+            int databases,
+            long searchIndexBytes,
+            long graphBytes) {}
+
+    /** The estimated size of a search index. {@code graphBytes} is the part for HNSW fields. */
+    record Index(String name, long keys, long bytes, long graphBytes) {}
 
     /** The keys of one type. */
     public record Type(String type, long keys, long bytes) {}

@@ -21,6 +21,10 @@ record Section(String title, List<String> columns, List<List<String>> rows) {
         List<Section> all = List.of(
                 new Section("Summary", List.of(), summary(report)),
                 new Section(
+                        "Limits of this report",
+                        List.of("Note"),
+                        report.notes().stream().map(note -> List.of(note)).toList()),
+                new Section(
                         "Keys that Cairn cannot load",
                         List.of("Reason", "Keys", "Example", "Remedy"),
                         report.unloadable().stream()
@@ -39,6 +43,16 @@ record Section(String title, List<String> columns, List<List<String>> rows) {
                                         number(type.keys()),
                                         size(type.bytes()),
                                         share(report, type.bytes())))
+                                .toList()),
+                new Section(
+                        "Search indexes",
+                        List.of("Index", "Keys", "Size", "Vector graphs"),
+                        report.indexes().stream()
+                                .map(index -> List.of(
+                                        index.name(),
+                                        number(index.keys()),
+                                        size(index.bytes()),
+                                        size(index.graphBytes())))
                                 .toList()),
                 new Section("Prefixes", List.of("Prefix", "Keys", "Size", "Share"), prefixes),
                 new Section(
@@ -68,6 +82,7 @@ record Section(String title, List<String> columns, List<List<String>> rows) {
                 List.of("Function libraries", number(report.libraries())),
                 List.of("Size", size(report.bytes()) + " before compression, which the tables below divide"),
                 List.of("Disk after a load", "about " + size(estimate.diskBytes())),
+                List.of("Search indexes", indexes(report)),
                 List.of(
                         "Disk to provide",
                         size(estimate.diskToProvideBytes()) + " per node, with room for compactions and the WAL"),
@@ -75,6 +90,17 @@ record Section(String title, List<String> columns, List<List<String>> rows) {
                         "memory-budget",
                         "at least " + (estimate.memoryBudgetBytes() >> 20) + "mb, plus twice the size of the hot keys"),
                 List.of("databases", "at least " + estimate.databases()));
+    }
+
+    private static String indexes(Report report) {
+        if (report.indexes().isEmpty()) {
+            return "none counted; an RDB file of Cairn has them only with rdb-search-indexes yes";
+        }
+        long graphBytes = report.estimate().graphBytes();
+        return "about " + size(report.estimate().searchIndexBytes()) + " more on disk"
+                + (graphBytes == 0
+                        ? ""
+                        : ", and " + size(graphBytes) + " of memory beyond memory-budget for vector graphs");
     }
 
     private static void addPrefixes(

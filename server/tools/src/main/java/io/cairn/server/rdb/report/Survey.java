@@ -1,20 +1,26 @@
 package io.cairn.server.rdb.report;
 
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FilteringSink;
 import io.cairn.engine.entry.FunctionLibrary;
+import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.rows.RowLimits;
 import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.engine.sizing.DryLoad;
+import io.cairn.server.command.CommandException;
 import io.cairn.snapshot.rdb.RdbEvents;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
@@ -38,6 +44,9 @@ public final class Survey implements DryLoad.Listener, RdbEvents {
     private static final long HEAP_BESIDE_VALUE_BYTES = 16 * MIB;
     private static final double OVERWRITE_AMPLIFICATION = 2.5;
 
+    /** A merge of an index's segments writes the new one before it deletes the old ones. */
+    private static final int MERGE_AMPLIFICATION = 2;
+
     private final EngineOptions options;
     private final long walBytes;
     private final int top;
@@ -49,12 +58,17 @@ public final class Survey implements DryLoad.Listener, RdbEvents {
             new PriorityQueue<>(Comparator.comparingLong(Report.LargeKey::bytes));
     private final Map<String, Report.Unloadable> unloadable = new LinkedHashMap<>();
     private final Set<String> libraries = new HashSet<>();
+    private final Map<String, IndexDefinition> definitions = new HashMap<>();
+    private final List<IndexEstimate> indexes = new ArrayList<>();
+    private final List<IndexEstimate> covering = new ArrayList<>(); // of the key in progress
+    private final Set<String> notes = new LinkedHashSet<>();
     private volatile long keys; // other threads read it to report progress
     private long bytes;
     private long expiringKeys;
     private long expiredKeys;
     private long largestValueBytes;
     private int databases = 1;
+    private boolean hasAcceptedKey;
 
     /**
      * Creates an empty survey.
@@ -78,8 +92,20 @@ public final class Survey implements DryLoad.Listener, RdbEvents {
     public EntrySink sink() {
         return new FilteringSink(load.sink()) {
             @Override
-            protected boolean accepts(int db, byte[] key, long expireAtMillis) {
-                return true;
+            public void pair(byte[] field, byte[] value) throws IOException {
+                covering.forEach(index -> index.addField(field, value.length));
+                super.pair(field, value);
+            }
+
+            @Override
+            public void timedPair(byte[] field, byte[] value, long fieldExpireAtMillis) throws IOException {
+                covering.forEach(index -> index.addField(field, value.length));
+                super.timedPair(field, value, fieldExpireAtMillis);
+            }
+
+            @Override
+            public void index(IndexDefinition index) {
+                define(index);
             }
 
             @Override
@@ -89,6 +115,38 @@ public final class Survey implements DryLoad.Listener, RdbEvents {
         };
     }
 
+    private void define(IndexDefinition definition) {
+        String subject = "The search index " + Names.text(ByteText.bytes(definition.name()));
+        IndexDefinition first = definitions.putIfAbsent(definition.name(), definition);
+        if (first != null) {
+            if (!first.equals(definition)) {
+                note(subject + " differs between the sources. Its first definition is counted.");
+            }
+            return;
+        }
+        try {
+            IndexEstimate index = new IndexEstimate(definition);
+            indexes.add(index);
+            if (index.hasUnmeasuredText()) {
+                note(subject + " may be much smaller than estimated, because whole JSON documents count as its text.");
+            }
+            if (hasAcceptedKey) {
+                note(subject + " is missing from earlier sources, whose keys are not counted for it.");
+            }
+        } catch (CommandException e) {
+            note(subject + " is not counted, because Cairn cannot build it: " + e.reply());
+        }
+    }
+
+    @Override
+    public void unsupportedModuleData(String type, long dataBytes) {
+        note("The auxiliary data of the module " + type + " is not counted, and Cairn does not load it.");
+    }
+
+    private void note(String text) {
+        notes.add(notes.size() < MAX_REASONS ? text : "Further notes are left out.");
+    }
+
     /** The number of keys so far. Any thread may call this. */
     public long keys() {
         return keys;
@@ -96,6 +154,7 @@ public final class Survey implements DryLoad.Listener, RdbEvents {
 
     @Override
     public boolean accepts(int db, byte[] name, long expireAtMillis) {
+        covering.clear();
         if (expireAtMillis >= 0 && expireAtMillis <= nowMillis) {
             expiredKeys++;
         } else if (options.slots() && db > 0) {
@@ -107,6 +166,12 @@ public final class Survey implements DryLoad.Listener, RdbEvents {
         } else if (db >= AppliedState.MAX_DATABASES) {
             refuse("a database above " + (AppliedState.MAX_DATABASES - 1), db, name, "move them to another database");
         } else {
+            hasAcceptedKey = true;
+            for (IndexEstimate index : indexes) {
+                if (db == 0 && index.covers(name)) {
+                    covering.add(index);
+                }
+            }
             return true;
         }
         return false;
@@ -148,6 +213,7 @@ public final class Survey implements DryLoad.Listener, RdbEvents {
         ofType[0]++;
         ofType[1] += key.bytes();
         prefixes.add(key.name(), key.bytes());
+        covering.forEach(index -> index.addKey(key));
         if (largest.size() < top || key.bytes() > largest.element().bytes()) {
             largest.add(new Report.LargeKey(
                     key.db(), Names.text(key.name()), key.type().typeName(), key.elements(), key.bytes()));
@@ -163,6 +229,8 @@ public final class Survey implements DryLoad.Listener, RdbEvents {
         List<Report.Type> byType = new ArrayList<>();
         types.forEach((type, sums) -> byType.add(new Report.Type(type.typeName(), sums[0], sums[1])));
         byType.sort(Comparator.comparingLong(Report.Type::bytes).reversed());
+        List<Report.Index> byIndex = indexes.stream().map(IndexEstimate::result).toList();
+        long indexBytes = byIndex.stream().mapToLong(Report.Index::bytes).sum();
         return new Report(
                 sources,
                 keys,
@@ -171,13 +239,21 @@ public final class Survey implements DryLoad.Listener, RdbEvents {
                 expiredKeys,
                 libraries.size(),
                 new Report.Estimate(
-                        size.bytes(), diskToProvide(size), size.filterAndIndexBytes(), memoryBudget(size), databases),
+                        size.bytes(),
+                        diskToProvide(size) + MERGE_AMPLIFICATION * indexBytes,
+                        size.filterAndIndexBytes(),
+                        memoryBudget(size),
+                        databases,
+                        indexBytes,
+                        byIndex.stream().mapToLong(Report.Index::graphBytes).sum()),
                 byType,
                 prefixes.largest(top),
                 largest.stream()
                         .sorted(Comparator.comparingLong(Report.LargeKey::bytes).reversed())
                         .toList(),
-                List.copyOf(unloadable.values()));
+                List.copyOf(unloadable.values()),
+                byIndex,
+                List.copyOf(notes));
     }
 
     /** A load or a full resync writes uncompressed files first, which are deleted only after their compaction. */
