@@ -56,10 +56,10 @@
     <junit.version>6.1.3</junit.version>
     <lettuce.version>7.7.0.RELEASE</lettuce.version>
     <lincheck.version>3.7</lincheck.version>
-    <logback.version>1.5.38</logback.version>
+    <logback.version>1.6.8</logback.version>
     <hash4j.version>0.31.0</hash4j.version>
     <lucene.version>9.12.3</lucene.version>
-    <lz4.version>1.12.1</lz4.version>
+    <lz4.version>1.14.1</lz4.version>
     <netty.version>4.2.21.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
