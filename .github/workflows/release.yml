@@ -15,4 +15,4 @@ jobs:
     with:
       command: >-
         apt-get install -y --no-install-recommends openjdk-17-jdk-headless maven &&
-        packaging/reproduce && packaging/test target/reproduce/first
+        DEBEMAIL=$(git log -1 --format=%ce) packaging/reproduce && packaging/test target/reproduce/first
