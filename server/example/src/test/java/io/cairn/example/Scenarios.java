@@ -69,7 +69,7 @@ record Scenarios(Path directory, String engine) {
         for (int round = 0; round < 2; round++) {
             try (EmbeddedCairn server = builder.start();
                     Jedis jedis = connect(server)) {
-                assertEquals(round * KEYS, jedis.dbSize());
+                assertEquals((long) round * KEYS, jedis.dbSize());
                 fill(jedis, round + ":");
                 assertEquals(VALUE, jedis.eval("return redis.call('GET', KEYS[1])", 1, "0:0"));
                 assertEquals("OK", jedis.save());

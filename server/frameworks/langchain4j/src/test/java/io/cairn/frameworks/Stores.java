@@ -46,6 +46,7 @@ public final class Stores {
     private record Entry(String id, Embedding embedding, TextSegment segment) {}
 
     /** The argument is the port of an empty server. */
+    @SuppressWarnings("deprecation") // JedisPooled, which applications still use
     public static void main(String[] args) {
         int port = Integer.parseInt(args[0]);
         try (UnifiedJedis jedis = new JedisPooled(

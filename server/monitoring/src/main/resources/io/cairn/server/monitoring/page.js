@@ -83,7 +83,7 @@ async function follow() {
     document.title = next.title;
     document.querySelector("main").replaceWith(next.querySelector("main"));
     show();
-  } catch (e) {
+  } catch {
     showStale("The server is not responding.");
   }
 }
