@@ -20,3 +20,24 @@ jobs:
     uses: ./.github/workflows/run.yml
     with:
       command: bin/cairn-test --seeds
+
+  upgrade:
+    uses: ./.github/workflows/run.yml
+    with:
+      fetch-depth: 0
+      command: apt-get install -y --no-install-recommends openjdk-17-jdk-headless maven && .ci/upgrade
+
+  stress:
+    uses: ./.github/workflows/run.yml
+    with:
+      command: bin/cairn-test --stress -m quick
+
+  newer-java:
+    strategy:
+      fail-fast: false
+      matrix:
+        java: ['21', '25']
+    uses: ./.github/workflows/run.yml
+    with:
+      java: ${{ matrix.java }}
+      command: bin/cairn-test --ci

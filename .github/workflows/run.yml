@@ -7,6 +7,14 @@ on:
       command:
         required: true
         type: string
+      java:
+        description: The release of a JDK to use instead of Debian's.
+        default: ''
+        type: string
+      fetch-depth:
+        description: The number of commits to check out, or 0 for all.
+        default: 1
+        type: number
 
 permissions:
   contents: read
@@ -18,7 +26,7 @@ jobs:
     container:
       image: debian:12
       options: --init --privileged # PartitionIT creates network namespaces.
-    timeout-minutes: 240
+    timeout-minutes: 360 # The limit of hosted runners. The full tier takes over three hours.
     steps:
       # Without git the checkout has no commit, from which the packages take their version.
       - name: Install git
@@ -27,6 +35,14 @@ jobs:
           apt-get install -y --no-install-recommends ca-certificates curl git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: ${{ inputs.fetch-depth }}
+      # The scripts choose the newest JDK that they find.
+      - if: inputs.java != ''
+        uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: ${{ inputs.java }}
       - uses: actions/cache@v4
         with:
           path: /root/.m2/repository
@@ -42,7 +58,7 @@ jobs:
         if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-reports
+          name: test-reports-${{ job.check_run_id }}
           path: |
             **/target/*-reports/
             target/*.log
