@@ -38,6 +38,19 @@ public record IndexDefinition(String name, List<String> arguments, List<String> 
                 name, Stream.concat(arguments.stream(), more.stream()).toList(), aliases);
     }
 
+    /** Returns the definitions before each FT.ALTER, oldest first, followed by this one. */
+    public List<IndexDefinition> history() {
+        List<IndexDefinition> history = new ArrayList<>();
+        for (int at = 1; at + 1 < arguments.size(); at++) {
+            if (arguments.get(at).equalsIgnoreCase("SCHEMA")
+                    && arguments.get(at + 1).equalsIgnoreCase("ADD")) {
+                history.add(new IndexDefinition(name, arguments.subList(0, at), aliases));
+            }
+        }
+        history.add(this);
+        return history;
+    }
+
     /** Returns a copy that is marked with {@link #SYNONYMS}. */
     public IndexDefinition withSynonyms() {
         return arguments.indexOf(SYNONYMS) == 0

@@ -6,12 +6,15 @@ import io.cairn.engine.directory.Generation;
 import io.cairn.platform.time.Clock;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,6 +73,7 @@ public final class Scrubber {
     private final AtomicLong verifiedBytes = new AtomicLong();
     private final AtomicLong rewrittenFiles = new AtomicLong();
     private final Map<String, StateFile> stateFiles = new ConcurrentHashMap<>();
+    private volatile Supplier<List<LongSupplier>> derivedFiles = List::of;
     private volatile Settings settings = new Settings(0, Long.MAX_VALUE);
     private volatile @Nullable ScrubbedFiles files;
     private volatile ScrubState state = ScrubState.initial("");
@@ -78,6 +82,7 @@ public final class Scrubber {
 
     private @Nullable ScrubState saved;
     private @Nullable Queue<String> remaining;
+    private @Nullable Queue<LongSupplier> remainingDerived;
     private long openedMillis; // monotonic, like the next field
     private boolean isMetadataDue;
     private long verifiedMillis;
@@ -98,6 +103,14 @@ public final class Scrubber {
     /** Adds a file that is verified at the start of each scrub. */
     public void include(String name, StateFile file) {
         stateFiles.put(name, file);
+    }
+
+    /**
+     * Sets the source of the checks with which each scrub ends, for files that their owner can rebuild from the keyspace.
+     * A check handles the corruption that it finds, and returns the number of bytes that it has read.
+     */
+    public void includeDerived(Supplier<List<LongSupplier>> checks) {
+        derivedFiles = checks;
     }
 
     /** Starts a scrub within a second. Returns false if one is already in progress. */
@@ -199,6 +212,20 @@ public final class Scrubber {
         return period > 0 && Math.abs(clock.wallMillis() - state.startedMillis()) >= period;
     }
 
+    /** Returns false if no check is left. */
+    private boolean verifyNextDerived() {
+        if (remainingDerived == null) {
+            remainingDerived = new ArrayDeque<>(derivedFiles.get());
+        }
+        LongSupplier check = remainingDerived.poll();
+        if (check != null) {
+            verifiedMillis = clock.monotonicMillis();
+            lastBytes = check.getAsLong();
+            verifiedBytes.addAndGet(lastBytes);
+        }
+        return check != null;
+    }
+
     private void verifyNext(ScrubbedFiles current) throws IOException {
         Queue<String> queue = remaining;
         if (queue == null) {
@@ -207,8 +234,12 @@ public final class Scrubber {
             queue.removeIf(
                     name -> !position.equals(ScrubState.START) && ScrubbedFiles.ORDER.compare(name, position) <= 0);
             remaining = queue;
+            remainingDerived = null;
         }
         String name = queue.peek();
+        if (name == null && verifyNextDerived()) {
+            return;
+        }
         if (name == null) {
             current.forgetUnknown();
             remaining = null;

@@ -40,9 +40,12 @@ final class SearchModule implements AutoCloseable {
         return queries;
     }
 
-    /** See {@link Indexes#define}. */
-    void define(List<IndexDefinition> definitions) {
+    /** See {@link Indexes#define}. {@code isLoaded} means that the definitions came with a new keyspace. */
+    void define(List<IndexDefinition> definitions, boolean isLoaded) {
         indexes.define(definitions);
+        if (isLoaded) {
+            indexes.loading();
+        }
     }
 
     long cacheBytes() {
@@ -65,7 +68,8 @@ final class SearchModule implements AutoCloseable {
                 .add("search_cache_bytes", indexes.cacheBytes())
                 .add("search_cursors", queries.cursors())
                 .total("search_builds", indexes.builds())
-                .total("search_failures", indexes.failures());
+                .total("search_failures", indexes.failures())
+                .total("search_wal_read_bytes", indexes.walBytes());
         for (int i = 0; i < all.size(); i++) {
             Index index = all.get(i);
             State state = states.get(i);
@@ -75,10 +79,14 @@ final class SearchModule implements AutoCloseable {
                             .add("name", index.name().replaceAll("[,=]", "?"))
                             .add("state", state.name().toLowerCase(Locale.ROOT))
                             .add("percent", (int) (100 * index.progress()))
-                            .add("unready_seconds", state == State.READY ? 0 : index.unreadyMillis() / 1000)
+                            .add("unready_seconds", index.unreadyMillis() / 1000)
                             .add("durable", index.isComplete() ? 1 : 0)
                             .add("pending_keys", index.pendingKeys())
-                            .add("disk_bytes", index.diskBytes()));
+                            .add("disk_bytes", index.diskBytes())
+                            .add("backlog_seconds", index.backlogMillis() / 1000)
+                            .add("unaffordable_keys", index.unaffordableKeys())
+                            .add("loading", index.isLoading() ? 1 : 0)
+                            .add("predecessor", index.predecessor() == null ? 0 : 1));
             String problem = index.problem();
             if (problem != null) {
                 fields.add("search_index" + i + "_problem", problem.replaceAll("\\p{Cntrl}", " "));

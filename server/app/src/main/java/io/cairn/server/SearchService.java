@@ -33,7 +33,10 @@ final class SearchService implements AutoCloseable {
     private final BooleanSupplier hasAllKeys;
     private final Path directory;
     private volatile @Nullable SearchModule module;
-    private List<IndexDefinition> definitions = List.of(); // guarded by the exclusive keyspace lock
+
+    // Guarded by the exclusive keyspace lock.
+    private List<IndexDefinition> definitions = List.of();
+    private @Nullable Keyspace defined; // null until definitions have been read
 
     /** {@code hasAllKeys} tells whether this node is standalone, or its shard owns all slots. */
     SearchService(Configuration configuration, Engine engine, CommandExecutor executor, BooleanSupplier hasAllKeys) {
@@ -67,10 +70,15 @@ final class SearchService implements AutoCloseable {
             definitions = keyspace.state().mayHaveIndexes() ? IndexDefinitions.all(keyspace.store()) : List.of();
         } catch (StorageException e) {
             LOG.warn("cannot read the definitions of the search indexes reason=\"{}\"", e.getMessage());
+            if (defined == null) {
+                return; // Defining no indexes would delete their files.
+            }
         }
+        boolean isLoaded = keyspace != defined;
+        defined = keyspace;
         if (module != null || !definitions.isEmpty()) {
             try {
-                module().define(definitions);
+                module().define(definitions, isLoaded);
             } catch (RuntimeException | LinkageError | OutOfMemoryError e) {
                 LOG.error("cannot start the search indexes, so queries read all keys until a definition changes", e);
             }
@@ -104,7 +112,7 @@ final class SearchService implements AutoCloseable {
             if (loaded == null) {
                 fields.absent(
                         "search_number_of_indexes search_indexes_building search_indexes_unavailable search_pending_keys"
-                                + " search_disk_bytes search_cache_bytes search_cursors search_builds search_failures");
+                                + " search_disk_bytes search_cache_bytes search_cursors search_builds search_failures search_wal_read_bytes");
             } else {
                 loaded.addTo(fields);
             }

@@ -216,7 +216,9 @@ final class BatchCommit implements Commit {
         if (indexes != null) {
             AppliedState state = context.keyspace().state();
             indexes.committing(
-                    metas.modifiedKeys(entry -> database(state, entry) == 0), layout.isChanged(), state.offset());
+                    metas.changes(entry -> database(state, entry) == 0, new ChangedRows(elements)),
+                    layout.isChanged(),
+                    state.offset());
         }
     }
 

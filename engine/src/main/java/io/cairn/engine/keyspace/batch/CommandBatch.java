@@ -436,6 +436,11 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         if (entry.row == null && row != null) {
             events.notify(Event.NEW, "new", entry.db, entry.key);
         }
+        if (row != null
+                && row.length > SplitRow.INLINE_MAX_BYTES
+                && context.indexes().listener() != null) {
+            metas.keepOriginal(entry, row);
+        }
         save(entry, row);
         modified.modify(entry, row);
     }

@@ -3,6 +3,7 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.event.IndexHooks;
 import io.cairn.engine.keyspace.hint.OldString;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.keyspace.lock.LockMode;
@@ -407,6 +408,19 @@ public final class CommittableBatch extends CommandBatch {
     /** Returns the keys set since a mark of this unit, in the order in which they got their current type. */
     public List<DbKey> changedKeys(Mark since) {
         return modified.since(since.keyChanges());
+    }
+
+    /**
+     * Requires that the changes since a mark add nothing to the full backlog of a search index. A command that cannot be
+     * rolled back is exempt.
+     *
+     * @throws WouldBlockException if they do; the command must be aborted
+     */
+    public void requireIndexCapacity(Mark since) {
+        IndexHooks.Listener indexes = context.indexes().listener();
+        if (indexes != null && since.cycle() == cycle && modified.size() > since.keyChanges() && !isExclusive()) {
+            modified.changesSince(since.keyChanges(), new ChangedRows(rows)).forEach(indexes::admit);
+        }
     }
 
     /** Closes the unit, after which it can no longer be rolled back. */

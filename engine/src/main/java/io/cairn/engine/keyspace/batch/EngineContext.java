@@ -148,9 +148,17 @@ public final class EngineContext {
         return indexes;
     }
 
-    /** The indexer cannot run during exclusive work, which therefore must not wait for it. */
-    private boolean areIndexesBehind() {
-        return indexes.isBehind() && !isExclusive();
+    /**
+     * Clients are checked by their keys instead. A replica waits only if it has no WAL from which an index could catch up.
+     * The indexer cannot run during exclusive work, which therefore must not wait for it.
+     */
+    private boolean areIndexesBehind(WriteAdmission.Writer writer) {
+        boolean isBehind = writer == WriteAdmission.Writer.MAINTENANCE
+                ? indexes.isBehindOnDeletions()
+                : writer == WriteAdmission.Writer.BACKGROUND
+                        && indexes.isBehind()
+                        && !keyspace().wal().isEnabled();
+        return isBehind && !isExclusive();
     }
 
     /** Returns whether the snapshots for servers other than Cairn contain the definitions of search indexes. */

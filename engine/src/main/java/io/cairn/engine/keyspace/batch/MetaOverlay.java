@@ -3,6 +3,7 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.event.ChangeListener;
+import io.cairn.engine.keyspace.event.KeyChange;
 import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.SystemRows;
@@ -37,6 +38,7 @@ final class MetaOverlay {
         private final boolean isTrimmed;
         byte @Nullable [] row;
         boolean isAssumed; // whether the original is a placeholder from a hint
+        private byte @Nullable [] completeOriginal;
         private int touches;
         private int undoPosition;
         private @Nullable Runnable onChange;
@@ -106,6 +108,10 @@ final class MetaOverlay {
 
         boolean touched() {
             return touches > 0;
+        }
+
+        KeyChange change(KeyChange.Rows rows) {
+            return new KeyChange(key, completeOriginal == null ? original : completeOriginal, row, isAssumed, rows);
         }
 
         boolean isTouchedOnce() {
@@ -178,6 +184,8 @@ final class MetaOverlay {
     }
 
     private static final int INITIAL = 256;
+    private static final int MAX_KEPT_ORIGINALS = 256;
+    private static final int MAX_KEPT_ORIGINAL_BYTES = 8 << 10;
 
     private static final int KEPT = 2 * RowChanges.KEPT;
 
@@ -256,6 +264,31 @@ final class MetaOverlay {
             }
         }
         return keys;
+    }
+
+    /** Returns the changes of the {@link #modifiedKeys}. */
+    List<KeyChange> changes(Predicate<Entry> isSelected, KeyChange.Rows rows) {
+        List<KeyChange> changes = new ArrayList<>();
+        for (int i = 0; i < size; i++) {
+            if ((ordered[i].touched() || ordered[i].changed()) && isSelected.test(ordered[i])) {
+                changes.add(ordered[i].change(rows));
+            }
+        }
+        return changes;
+    }
+
+    /**
+     * Keeps the complete stored row of a key that is about to change, so that the search indexes can compare it with the
+     * new one. Its heap is not counted, so only a few short rows are kept.
+     */
+    void keepOriginal(Entry entry, byte[] next) {
+        if (entry.isTrimmed
+                && entry == ordered[size - 1]
+                && size <= MAX_KEPT_ORIGINALS
+                && lastStored != null
+                && lastStored.length <= Math.min(MAX_KEPT_ORIGINAL_BYTES, 2L * next.length)) {
+            entry.completeOriginal = lastStored;
+        }
     }
 
     private void place(Entry entry) {

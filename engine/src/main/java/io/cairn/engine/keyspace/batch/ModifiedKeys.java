@@ -3,12 +3,15 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.event.KeyChange;
 import io.cairn.engine.rows.RowChanges;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,6 +69,14 @@ final class ModifiedKeys {
         }
         entries[size] = entry;
         changes[size++] = (byte) change;
+    }
+
+    /** Returns the changes in database 0 after the first {@code kept} ones. A key may occur several times. */
+    Stream<KeyChange> changesSince(int kept, KeyChange.Rows rows) {
+        return Arrays.stream(entries, kept, size)
+                .filter(Objects::nonNull)
+                .filter(entry -> entry.db == 0)
+                .map(entry -> entry.change(rows));
     }
 
     /** Forgets all but the first {@code kept} changes. The {@link UndoLog} restores the rows. */

@@ -9,7 +9,9 @@ import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowLimits;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -226,6 +228,16 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
         } else {
             map.put(key, row);
         }
+    }
+
+    /** Returns the size of the rows and their keys for each value, whose version starts the keys. */
+    Map<Long, Long> bytesByVersion() {
+        Map<Long, Long> bytes = new HashMap<>();
+        for (int i = 0; i < changes.size(); i++) {
+            byte[] key = changes.key(i);
+            bytes.merge(ByteBuffer.wrap(key).getLong(), (long) key.length + changes.row(i).length, Long::sum);
+        }
+        return bytes;
     }
 
     void notifyChanges(Watches.Listener listener) {

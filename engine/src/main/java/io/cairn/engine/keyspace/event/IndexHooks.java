@@ -16,14 +16,24 @@ public final class IndexHooks {
          * Reports a commit that is logged, just before its rows become visible. It is called under the commit lock, so
          * it must be quick and must not throw. A batch that reads one of the keys from now on gets its new value.
          *
-         * @param keys the keys of database 0 that the commit modifies
+         * @param changes the keys of database 0 that the commit modifies
          * @param changesLayout whether the commit also flushes or swaps databases, or drops slots
          * @param offset the applied offset after the commit
          */
-        void committing(List<byte[]> keys, boolean changesLayout, long offset);
+        void committing(List<KeyChange> changes, boolean changesLayout, long offset);
 
-        /** Returns whether writers should wait for the indexes. It must not block. */
+        /** Returns whether the backlog of some index is full. It must not block. */
         boolean isBehind();
+
+        /** Returns whether deleted keys fill the backlog of some index. It must not block. */
+        boolean isBehindOnDeletions();
+
+        /**
+         * Checks an uncommitted change in database 0.
+         *
+         * @throws io.cairn.engine.rows.WouldBlockException if it would add to a full backlog
+         */
+        void admit(KeyChange change);
     }
 
     private volatile @Nullable Listener listener;
@@ -39,7 +49,13 @@ public final class IndexHooks {
         listener = next;
     }
 
-    /** Returns whether writers should wait for the indexes. */
+    /** Returns whether work that deletes many keys, such as expiry, should wait for the indexes. */
+    public boolean isBehindOnDeletions() {
+        Listener now = listener;
+        return now != null && now.isBehindOnDeletions();
+    }
+
+    /** Returns whether the backlog of some index is full, so that the writes of clients must be checked. */
     public boolean isBehind() {
         Listener now = listener;
         return now != null && now.isBehind();

@@ -8,6 +8,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +57,7 @@ public final class WriteAdmission {
     }
 
     private final Supplier<Keyspace> current;
-    private final BooleanSupplier areIndexesBehind;
+    private final Predicate<Writer> areIndexesBehind;
     private volatile BooleanSupplier pauseCheck = () -> false;
     private volatile BooleanSupplier throttleCheck = () -> false;
     private volatile Function<ValueType, @Nullable String> typeCheck = type -> null;
@@ -66,11 +67,11 @@ public final class WriteAdmission {
 
     /** Creates the admission for whichever keyspace is the current one. */
     public WriteAdmission(Supplier<Keyspace> current) {
-        this(current, () -> false);
+        this(current, writer -> false);
     }
 
-    /** Creates an admission under which writers also wait for the search indexes, as they do for the disk. */
-    public WriteAdmission(Supplier<Keyspace> current, BooleanSupplier areIndexesBehind) {
+    /** Creates an admission under which some writers also wait for the search indexes, as they do for the disk. */
+    public WriteAdmission(Supplier<Keyspace> current, Predicate<Writer> areIndexesBehind) {
         this.areIndexesBehind = areIndexesBehind;
         this.current = current;
     }
@@ -98,7 +99,7 @@ public final class WriteAdmission {
         if (isBeingWired) {
             return false;
         }
-        if (writer != Writer.PUBLISHER && writer != Writer.OVERDUE_MAINTENANCE && areIndexesBehind.getAsBoolean()) {
+        if (areIndexesBehind.test(writer)) {
             return false;
         }
         Keyspace keyspace = current.get();

@@ -105,9 +105,11 @@ public final class Hashes {
 
     /** A cursor over all fields, including expired ones. */
     public static ElementCursor cursorOverAll(CommandBatch batch, byte[] row) {
-        if (MetaRow.inRows(row)) {
-            return cursorOverRows(batch, row);
-        }
+        return MetaRow.inRows(row) ? cursorOverRows(batch, row) : cursorOverPacked(row);
+    }
+
+    /** A cursor over all fields of a packed hash, including expired ones. */
+    public static ElementCursor cursorOverPacked(byte[] row) {
         return PackedFields.is(row) ? ElementCursor.timed(row, Long.MIN_VALUE) : ElementCursor.packed(row, STRIDE);
     }
 

@@ -12,6 +12,7 @@ import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.platform.time.Stopwatch;
+import io.cairn.server.acl.Account;
 import io.cairn.server.blocking.BlockedClientServer;
 import io.cairn.server.blocking.Waiters;
 import io.cairn.server.command.BlockRequest;
@@ -277,6 +278,7 @@ public final class Worker implements Committer {
         CommittableBatch.Mark mark = batch.mark();
         int eventsBefore = batch.events().size();
         int db = session.db();
+        Account account = session.account();
         boolean ends = requirements.isExec(entry) && session.transaction().isOpen();
         boolean isMonitored = counters.isMonitored();
         boolean isIsolated = ends || entry.is(Flag.RUNS_SCRIPT);
@@ -294,7 +296,12 @@ public final class Worker implements Committer {
                 isMonitored = false;
             }
             Call call = new Call(batch, db, args, session);
+            // This is tested first, or faster writers would starve a long script.
+            boolean areIndexesBehind = batch.context().indexes().isBehind();
             reply = CommandRunner.call(entry.command(), call);
+            if (areIndexesBehind && call.waiting() == null) {
+                batch.requireIndexCapacity(mark);
+            }
             if (batch.cycle() == cycle && requirements.repliesWithData(entry)) { // a commit cannot be rolled back
                 batch.needs().requireHeapForReply(TransactionReplies.heapBytes(reply));
             }
@@ -314,6 +321,9 @@ public final class Worker implements Committer {
             batch.rollback(mark);
             batch.lookups().clear();
             session.db(db); // the retry starts from the beginning
+            if (ends) {
+                session.login(account);
+            }
             ends = false;
             throw e;
         } catch (RuntimeException | Error e) {
@@ -365,6 +375,9 @@ public final class Worker implements Committer {
             }
             batch.beginUnit(entry.is(Flag.WRITE));
             Reply reply = CommandRunner.call(entry.command(), new Call(batch, session.db(), args, session));
+            if (batch.context().indexes().isBehind()) {
+                batch.requireIndexCapacity(mark);
+            }
             batch.needs().requireHeapForReply(TransactionReplies.heapBytes(reply));
             serving.endUnit(mark);
             return reply;

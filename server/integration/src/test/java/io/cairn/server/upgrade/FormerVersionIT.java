@@ -2,8 +2,8 @@ package io.cairn.server.upgrade;
 
 import static io.cairn.testing.peer.Await.awaitInfo;
 import static io.cairn.testing.peer.Await.awaitText;
-import static io.cairn.testing.peer.Await.field;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,6 +22,7 @@ import io.cairn.snapshot.digest.DumpDigest;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.testing.nodes.Endpoint;
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
@@ -194,11 +195,22 @@ class FormerVersionIT {
         unpack("former/" + GROUP + ".zip", directory);
         Path data = directory.resolve("data");
         String id = Files.readString(data.resolve("group.conf")).split(" ", -1)[0];
-        try (RunningServer server = start(GROUP, "--dir", data.toString(), "--search-timeout", "0");
+        try (RunningServer server = start(
+                        GROUP,
+                        "--dir",
+                        data.toString(),
+                        "--search-timeout",
+                        "0",
+                        "--min-free-disk-bytes",
+                        Long.toString(1L << 60));
                 RespClient client = new RespClient(server.port())) {
             assertEquals(id, client.text("GROUP", "MYID"));
             assertSearchResults(client);
-            assertEquals("0", field(client.text("INFO", "search"), "search_builds"));
+            // Without free space the new files are not built, so those of the sample have answered.
+            assertFalse(client.text("INFO", "search").contains("predecessor=0"));
+            client.succeed("CONFIG", "SET", "min-free-disk-bytes", 0);
+            Await.await("the new files", () -> !client.text("INFO", "search").contains("predecessor=1"));
+            assertSearchResults(client);
         }
     }
 

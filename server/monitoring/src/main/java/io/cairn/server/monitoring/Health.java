@@ -45,6 +45,7 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
             "replica_catching_up",
             "apply_stopped",
             "replica_old",
+            "index_loading",
             "diverged",
             "stands_still");
 
@@ -618,15 +619,46 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                     critical(
                             found,
                             "index_failed",
-                            name + " cannot be searched: " + reason + ".",
+                            name
+                                    + (index.number("predecessor") == 1
+                                            ? " cannot replace its previous files: "
+                                            : " cannot be searched: ")
+                                    + reason + ".",
                             "Fix the cause, such as a full disk. The index recovers automatically, and the keys are not affected.");
+                }
+            } else if (index.number("loading") == 1 && snapshot.text("role").equals("slave")) {
+                if (reported.add("loading")) {
+                    warning(
+                            found,
+                            "index_loading",
+                            name + " is not ready yet after the start or resync of this replica ("
+                                    + index.number("percent") + " % done).",
+                            "Wait, and stop no other node of the shard.");
                 }
             } else if (index.number("unready_seconds") >= STALE_SECONDS && reported.add("building")) {
                 warning(
                         found,
                         "index_building",
                         name + " is not ready yet (" + index.number("percent") + " % done).",
-                        "Wait. Its searches wait for at most search-timeout, and then get an INDEXING error.");
+                        index.number("predecessor") == 1
+                                ? "Wait. Its previous files answer meanwhile, except for the fields that FT.ALTER has added."
+                                : "Wait. Its searches wait for at most search-timeout, and then get an INDEXING error.");
+            }
+            if (index.number("backlog_seconds") >= LAG_SECONDS && reported.add("backlog")) {
+                warning(
+                        found,
+                        "index_backlog",
+                        name + " has not kept up with the writes for " + Units.span(index.number("backlog_seconds"))
+                                + ".",
+                        "This is normal during an import. Otherwise write less, index fewer fields or use a faster CPU. On a primary the writes to its keys wait, and on a replica its searches do.");
+            }
+            if (index.number("unaffordable_keys") > 0 && reported.add("incomplete")) {
+                critical(
+                        found,
+                        "index_incomplete",
+                        name + " lacks keys that are too large for the heap of this node: "
+                                + index.number("unaffordable_keys") + ".",
+                        "Restart the node with a Java heap of at least 128 MB, or shorten the indexed values of those keys.");
             }
         });
     }

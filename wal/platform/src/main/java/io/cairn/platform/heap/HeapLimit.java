@@ -68,9 +68,11 @@ public enum HeapLimit {
     SEARCH_BACKLOG(Kind.TEMPORARY, ofSpare(1, 16)),
     /** The unflushed documents of all indexes. */
     SEARCH_BUFFERS(Kind.TEMPORARY, ofSpare(1, 8).atMostMib(64)),
+    /** The one document that is being analyzed and indexed. */
+    SEARCH_DOCUMENT(Kind.TEMPORARY, ofSpare(5, 8)),
     /** The graph of a vector field while it is built. */
     SEARCH_GRAPH(Kind.TEMPORARY, ofSpare(1, 5)),
-    /** The keys that indexes collect from the WAL to catch up. */
+    /** A command that is read from the WAL for the indexes to catch up, and the keys that are collected there. */
     SEARCH_CATCH_UP(Kind.TEMPORARY, ofHeap(1, 8)),
     /** The cursors of aggregations. */
     SEARCH_CURSORS(Kind.STORED, ofSpare(1, 8)),

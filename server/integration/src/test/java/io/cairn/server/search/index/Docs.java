@@ -4,23 +4,56 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.threads.TaskScheduler;
 import io.cairn.testing.nodes.Endpoint;
+import io.cairn.testing.nodes.Node;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The index {@code docs} of one server, on the hashes {@code doc:N} with a colour and a text. */
 final class Docs extends Endpoint {
     static final Object[] CREATE = "FT.CREATE docs PREFIX 1 doc: SCHEMA colour TAG text TEXT".split(" ", -1);
 
+    static final String INDEXER = "search-indexer";
+    static final String UPKEEP = "search-upkeep";
+
     private static final int PIPELINE = 500;
 
     private final IntSupplier port;
+    private final Supplier<RunningServer> server;
 
-    Docs(IntSupplier port) {
-        this.port = port;
+    Docs(Node node) {
+        this.port = node::port;
+        this.server = node::server;
+    }
+
+    Docs(RunningServer server) {
+        this.port = server::port;
+        this.server = () -> server;
+    }
+
+    TaskScheduler scheduler() {
+        return server.get().scheduler();
+    }
+
+    /** Returns the reply to a command whose arguments are separated by spaces. */
+    String line(String command) throws IOException {
+        return reply((Object[]) command.split(" ", -1));
+    }
+
+    /** Returns the directories of the indexes. */
+    List<Path> directories() throws IOException {
+        try (Stream<Path> all = Files.list(server.get().directory().resolve("search"))) {
+            return all.sorted().toList();
+        }
     }
 
     @Override
@@ -75,6 +108,14 @@ final class Docs extends Endpoint {
 
     /** Waits until the index is committed, and its files have all keys. */
     Docs awaitIndexed() throws IOException {
+        scheduler().awaitIdle(INDEXER);
+        scheduler().awaitIdle(UPKEEP);
+        assertContains("durable=1,pending_keys=0", text("INFO", "search"));
+        return this;
+    }
+
+    /** Like {@link #awaitIndexed}, for another process or an index that is waiting for a retry. */
+    Docs pollIndexed() throws IOException {
         awaitAll(List.of("state=ready", "durable=1,pending_keys=0"), "INFO", "search");
         return this;
     }

@@ -5,6 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.TestClock;
+import io.cairn.engine.entry.IndexDefinition;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.state.SystemRows;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.nodes.Node;
@@ -13,6 +19,7 @@ import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.server.SmallDisk;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,12 +32,15 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.IndexCommit;
 import org.apache.lucene.index.SegmentInfos;
 import org.apache.lucene.store.Directory;
 import org.apache.lucene.store.NIOFSDirectory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,7 +61,7 @@ final class IndexRecoveryIT {
         Path classes = testbed.directory().resolve("classes.txt");
         Node node = add(Program.CAIRN);
         node.wrap(List.of("env", "JAVA_TOOL_OPTIONS=-Xlog:class+load:file=" + classes));
-        Docs docs = new Docs(node.start()::port).write(0, 100, "red");
+        Docs docs = new Docs(node.start()).write(0, 100, "red");
         docs.text("INFO", "everything");
         docs.text("INFO", "health");
         docs.text("FT._LIST");
@@ -59,7 +69,7 @@ final class IndexRecoveryIT {
         for (String name : List.of(" org.apache.lucene.", " io.cairn.server.search.")) {
             assertFalse(Files.readString(classes).contains(name), name);
         }
-        docs.create().awaitIndexed();
+        docs.create().pollIndexed();
         assertTrue(Files.readString(classes).contains(" org.apache.lucene."));
 
         docs.write(50, 400, "blue").text("RENAME", "doc:0", "other");
@@ -74,7 +84,7 @@ final class IndexRecoveryIT {
     @ValueSource(strings = {"yes", "no"})
     void survivesARestartOfTheMemoryEngine(String wal) throws IOException {
         Node node = add(Program.IN_PROCESS, "--engine", "memory", "--wal", wal);
-        Docs docs = new Docs(node.start()::port).write(0, 10, "red").create().awaitIndexed();
+        Docs docs = new Docs(node.start()).write(0, 10, "red").create().awaitIndexed();
         docs.write(0, 3, "blue").text("SAVE");
         node.stop();
         node.start();
@@ -85,7 +95,7 @@ final class IndexRecoveryIT {
     @Test
     void catchesUpAfterTheStorageIsReopened() throws IOException {
         Node node = add(Program.IN_PROCESS).start();
-        Docs docs = new Docs(node::port).write(0, 10, "red").create().awaitIndexed();
+        Docs docs = new Docs(node).write(0, 10, "red").create().awaitIndexed();
         docs.write(0, 3, "blue");
         node.server().context().keyspace().status().stopWrites("a test", new IOException("injected"));
         docs.assertCount(7, "red");
@@ -111,7 +121,7 @@ final class IndexRecoveryIT {
     @ValueSource(strings = {"segments_", ".cfs"})
     void isRebuiltIfAFileIsCorrupt(String name) throws IOException {
         Node node = add(Program.IN_PROCESS).start();
-        Docs docs = new Docs(node::port).write(0, 500, "red").create().awaitIndexed();
+        Docs docs = new Docs(node).write(0, 500, "red").create().awaitIndexed();
         node.stop();
         Path file = LiveDirectory.files(node.directory().resolve("search")).stream()
                 .filter(path -> path.getFileName().toString().contains(name))
@@ -120,17 +130,116 @@ final class IndexRecoveryIT {
         flip(file, Files.size(file) / 2);
         node.start();
         docs.write(0, 1, "blue");
-        docs.awaitAll(List.of("search_failures:1", "search_builds:1"), "INFO", "search");
+        docs.scheduler().awaitIdle(Docs.INDEXER);
+        docs.scheduler().awaitIdle(Docs.UPKEEP);
+        docs.awaitIndexed().assertBuilds(1);
+        assertEquals(1, docs.number("search_failures"));
         docs.assertCount(499, "red");
         assertEquals("500", docs.reply("DBSIZE"));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aScrubOrTheDailyCheckFindsCorruptionUnderARunningServer(boolean scrubs) throws IOException {
+        TestClock clock = TestClock.running();
+        Docs docs = new Docs(testbed.closeLater(RunningServer.start(clock, "--scrub-period-seconds", "0")));
+        docs.write(0, 500, "red").create().awaitIndexed();
+        Path file = docs.directories().get(0).resolve("_0.cfs");
+        flip(file, Files.size(file) / 2);
+        docs.awaitIndexed().assertBuilds(1);
+        if (scrubs) {
+            docs.text("SCRUB");
+            docs.scheduler().awaitIdle("scrub");
+        } else {
+            clock.advance(TimeUnit.DAYS.toMillis(1));
+            docs.scheduler().awaitIdle(Docs.UPKEEP);
+        }
+        docs.awaitIndexed().assertBuilds(2);
+        docs.assertCount(500, "red");
+    }
+
+    @Test
+    void allIndexesCatchUpInOnePassOverTheWal() throws IOException {
+        Node node = add(Program.IN_PROCESS).start();
+        Docs docs = new Docs(node).create();
+        for (int i = 0; i < 10; i++) {
+            docs.line("FT.CREATE tenant" + i + " PREFIX 1 doc:" + i + " SCHEMA colour TAG");
+        }
+        docs.awaitIndexed().scheduler().hold(Docs.INDEXER);
+        docs.write(0, 100, "red");
+        long walBytes = Long.parseLong(docs.field("master_repl_offset"));
+        node.stop();
+        node.start();
+        docs.awaitIndexed().assertCount(100, "red");
+        for (int i = 1; i < 10; i++) {
+            assertEquals("[11]", docs.line("FT.SEARCH tenant" + i + " * LIMIT 0 0"));
+        }
+        docs.assertBuilds(0);
+        long readBytes = docs.number("search_wal_read_bytes");
+        assertTrue(readBytes > 0 && readBytes <= walBytes, readBytes + " of " + walBytes);
+    }
+
+    @Test
+    void unreadableDefinitionsDeleteNoFiles() throws IOException {
+        Node node = add(Program.IN_PROCESS).start();
+        Docs docs = new Docs(node).write(0, 10, "red").create().awaitIndexed();
+        List<Path> directories = docs.directories();
+        CommittableBatch batch = new CommittableBatch(node.server().context(), true);
+        batch.exclusively(() -> batch.rows().put(Family.SYSTEM, new byte[] {SystemRows.INDEX, 'x'}, new byte[] {-1}));
+        docs.text("SET", "after", "it");
+        node.stop();
+        node.start();
+        docs.scheduler().awaitIdle(Docs.INDEXER);
+        assertContains("unknown format", docs.reply("FT._LIST"));
+        assertEquals(directories, docs.directories());
+    }
+
+    @Test
+    void theFilesOfAnEarlierVersionAnswerUntilTheyAreReplaced() throws IOException {
+        Node node = add(Program.IN_PROCESS).start();
+        Docs docs = new Docs(node).write(0, 10, "red").create().awaitIndexed();
+        Path current = docs.directories().get(0);
+        IndexDefinition definition =
+                IndexDefinitions.all(node.server().context().keyspace().store()).get(0);
+        node.stop();
+        setCommitFormat(Files.move(current, current.resolveSibling(IndexDirectories.name(definition, 1))), 1);
+
+        node.start("--min-free-disk-bytes", Long.toString(1L << 60)); // which pauses the build
+        docs.text("DEL", "doc:0");
+        docs.assertCount(9, "red");
+        assertContains("state=building", docs.text("INFO", "search"));
+        docs.text("CONFIG", "SET", "min-free-disk-bytes", 0);
+        docs.pollIndexed().awaitIndexed().assertCount(9, "red");
+        assertEquals(List.of(current), docs.directories());
+    }
+
+    @Test
+    @Tag("full")
+    void aKeyThatTheHeapCannotAffordIsReportedAndIndexedWithALargerHeap() throws IOException {
+        Node node = add(Program.CAIRN.withOptions("-Xmx48m")).start();
+        Docs docs = new Docs(node).create();
+        String words = IntStream.range(0, 450_000)
+                .mapToObj(i -> Integer.toString(i, Character.MAX_RADIX))
+                .collect(Collectors.joining(" "));
+        docs.text("HSET", "doc:affordable", "text", words.substring(0, 550_000));
+        docs.text("HSET", "doc:largest", "text", words.substring(0, 2 << 20));
+        docs.text("HSET", "doc:too-large", "text", words.substring(0, (2 << 20) + 1));
+        assertContains("unaffordable_keys=1", docs.pollIndexed().text("INFO", "search"));
+        assertContains("severity=critical,code=index_incomplete", docs.text("INFO", "health"));
+        assertEquals("[1, doc:affordable]", docs.line("FT.SEARCH docs abc NOCONTENT"));
+        node.stop();
+        node.program(Program.CAIRN.withOptions("-Xmx128m")).start();
+        assertEquals("[2]", docs.line("FT.SEARCH docs abc LIMIT 0 0"));
+        assertContains("unaffordable_keys=0", docs.pollIndexed().text("INFO", "search"));
+        docs.assertBuilds(0);
+    }
+
     /** The current format shows that rewriting the commit does not itself cause a rebuild. */
     @ParameterizedTest
-    @CsvSource({"1,0", "2,1"})
+    @CsvSource({"2,0", "3,1"})
     void isRebuiltIfItsCommitHasAnotherFormat(int format, int builds) throws IOException {
         Node node = add(Program.IN_PROCESS).start();
-        Docs docs = new Docs(node::port).write(0, 10, "red").create().awaitIndexed();
+        Docs docs = new Docs(node).write(0, 10, "red").create().awaitIndexed();
         node.stop();
         Path file = LiveDirectory.files(node.directory().resolve("search")).get(0);
         setCommitFormat(file.getParent(), format);
@@ -160,7 +269,7 @@ final class IndexRecoveryIT {
         Node node = add(Program.IN_PROCESS, "--metrics-port", Integer.toString(metricsPort))
                 .start();
         Path obstacle = Files.createFile(node.directory().resolve("search"));
-        Docs docs = new Docs(node::port).create();
+        Docs docs = new Docs(node).create();
         docs.awaitReply("severity=critical,code=index_failed", "INFO", "health");
         docs.write(0, 3000, "red");
         assertContains("is not available", docs.reply(Docs.counting("red")));
@@ -175,11 +284,11 @@ final class IndexRecoveryIT {
                 CommandRun.of("status", "-t", 180, "-p", node.port()).out());
 
         Files.delete(obstacle);
-        docs.awaitIndexed().assertCount(3000, "red");
+        docs.pollIndexed().assertCount(3000, "red");
         assertContains(
                 "docs, ready",
                 CommandRun.of("status", "-t", 180, "-p", node.port()).out());
-        Await.await("the files count towards the budget", () -> docs.number("search_cache_bytes") > 0);
+        assertTrue(docs.awaitIndexed().number("search_cache_bytes") > 0, "the files count towards the budget");
     }
 
     /** Only the index has the small file system, so the free-space check of the keyspace does not see it fill up. */
@@ -190,14 +299,14 @@ final class IndexRecoveryIT {
             Files.createSymbolicLink(
                     node.directory().resolve("search"),
                     Files.createDirectory(disk.root().resolve("search")));
-            Docs docs = new Docs(node::port).write(0, 500, "red").create().awaitIndexed();
+            Docs docs = new Docs(node).write(0, 500, "red").create().awaitIndexed();
             disk.leave(0);
             docs.write(400, 3400, "blue");
             docs.awaitReply("code=index_failed", "INFO", "health");
             assertEquals("3400", docs.reply("DBSIZE"));
 
             disk.resize("32m");
-            docs.awaitIndexed().assertCount(400, "red");
+            docs.pollIndexed().assertCount(400, "red");
             docs.assertCount(3000, "blue");
             docs.assertBuilds(1);
             node.stop();
@@ -207,7 +316,7 @@ final class IndexRecoveryIT {
     @Test
     void aBuildWaitsForDiskSpace() throws IOException {
         Node primary = add(Program.IN_PROCESS).start();
-        Docs docs = new Docs(primary::port).write(0, 10, "red").create().awaitIndexed();
+        Docs docs = new Docs(primary).write(0, 10, "red").create().awaitIndexed();
         docs.text("CONFIG", "SET", "min-free-disk-bytes", 1L << 60);
         docs.awaitReply("code=disk_nearly_full", "INFO", "health");
         docs.text("DEL", "doc:0");
@@ -219,13 +328,13 @@ final class IndexRecoveryIT {
         assertContains("the disk is nearly full", docs.reply(Docs.counting("red")));
         docs.text("DEL", "doc:1");
         docs.text("CONFIG", "SET", "min-free-disk-bytes", 0);
-        docs.awaitIndexed().assertCount(8, "red");
+        docs.pollIndexed().assertCount(8, "red");
     }
 
     @Test
     void isRebuiltWithoutTheKeysThatARepairLoses() throws IOException {
         Node node = add(Program.IN_PROCESS).start();
-        Docs docs = new Docs(node::port).create();
+        Docs docs = new Docs(node).create();
         Random random = new Random(1);
         String lost = "";
         for (int i = 0; i < 200; i++) {
@@ -257,7 +366,7 @@ final class IndexRecoveryIT {
     void isRebuiltAfterARestoreOfTheBaseBackupAndTheArchive() throws IOException {
         Path archive = testbed.directory().resolve("backups");
         Node node = add(Program.IN_PROCESS).start();
-        Docs docs = new Docs(node::port).write(0, 10, "red").create();
+        Docs docs = new Docs(node).write(0, 10, "red").create();
         node.stop();
         node.start("--archive-dir", archive.toString());
         Await.await(

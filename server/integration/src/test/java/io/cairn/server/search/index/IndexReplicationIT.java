@@ -34,8 +34,8 @@ final class IndexReplicationIT {
     @ParameterizedTest
     @ValueSource(strings = {"none-of-them", "snapshot-chunks"})
     void aFullResyncReplacesTheContentsAndTheStreamUpdatesThem(String hiddenCapability) throws IOException {
-        Docs primary = new Docs(start()::port).write(0, 10, "red").create();
-        Docs replica = new Docs(start()::port).write(0, 20, "green").create().awaitIndexed();
+        Docs primary = new Docs(start()).write(0, 10, "red").create();
+        Docs replica = new Docs(start()).write(0, 20, "green").create().awaitIndexed();
         replica.text("FT.CREATE", "own", "SCHEMA", "colour", "TAG");
         CapabilityFilter link = testbed.closeLater(new CapabilityFilter(primary.port(), hiddenCapability));
         replica.text("REPLICAOF", "127.0.0.1", link.port());
@@ -58,8 +58,8 @@ final class IndexReplicationIT {
     void aRollbackReturnsToAnEarlierCommitWithoutARebuild() throws IOException {
         Node first = start();
         Node second = start();
-        Docs former = new Docs(first::port);
-        Docs successor = new Docs(second::port);
+        Docs former = new Docs(first);
+        Docs successor = new Docs(second);
         second.follow(first);
         successor.awaitInSyncWith(first);
         former.write(0, 10, "red").create().awaitIndexed();
@@ -87,7 +87,7 @@ final class IndexReplicationIT {
     @Test
     void refusesToCreateAnIndexWhileAReplicaRunsAnEarlierRelease() throws IOException {
         Node primary = start();
-        Docs replica = new Docs(start()::port);
+        Docs replica = new Docs(start());
         CapabilityFilter link = testbed.closeLater(new CapabilityFilter(primary.port(), "types:"));
         replica.text("REPLICAOF", "127.0.0.1", link.port());
         replica.awaitInSyncWith(primary);
@@ -100,7 +100,7 @@ final class IndexReplicationIT {
     @Test
     void refusesOtherTypesOfVectorsWhileAReplicaKnowsOnlyFloat32() throws IOException {
         Node primary = start();
-        Docs replica = new Docs(start()::port);
+        Docs replica = new Docs(start());
         CapabilityFilter link = testbed.closeLater(new CapabilityFilter(
                 primary.port(), "types:" + ValueType.NEWEST.code(), "types:" + ValueType.INDEX.code()));
         replica.text("REPLICAOF", "127.0.0.1", link.port());
@@ -120,13 +120,13 @@ final class IndexReplicationIT {
         NodeGroup nodes = testbed.add(3, Program.IN_PROCESS, Presets.group(Presets.NEVER_MILLIS, PATIENT));
         StandaloneGroup group = StandaloneGroup.create(nodes.start());
         Node primary = group.awaitHealthy();
-        new Docs(primary::port).create().write(0, 10, "red");
+        new Docs(primary).create().write(0, 10, "red");
         Node next = nodes.without(primary).get(0);
         group.failOver(next);
-        new Docs(next::port).write(0, 3, "blue");
+        new Docs(next).write(0, 3, "blue");
         nodes.awaitInSync(2);
         for (Node node : nodes) {
-            Docs docs = new Docs(node::port);
+            Docs docs = new Docs(node);
             docs.assertCount(7, "red");
             docs.assertBuilds(1);
         }
@@ -140,9 +140,9 @@ final class IndexReplicationIT {
         Node owner = nodes.get(0);
         Node empty = nodes.get(1);
         nodes.get(2).text("CLUSTER", "REPLICATE", owner.id());
-        Docs docs = new Docs(owner::port).write(0, 50, "red").create().write(0, 10, "blue");
+        Docs docs = new Docs(owner).write(0, 50, "red").create().write(0, 10, "blue");
         docs.assertCount(40, "red");
-        Docs replica = new Docs(nodes.get(2)::port);
+        Docs replica = new Docs(nodes.get(2));
         replica.awaitInSyncWith(owner);
         replica.assertCount(40, "red");
         assertContains("only if one shard owns all slots", empty.reply(Docs.CREATE));

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.platform.time.Clock;
+import io.cairn.engine.TestClock;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
@@ -18,7 +18,6 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,7 +29,7 @@ final class IndexedWritesIT {
     final Testbed testbed = new Testbed();
 
     private Docs start(String... directives) throws IOException {
-        return new Docs(testbed.closeLater(RunningServer.start(directives))::port);
+        return new Docs(testbed.closeLater(RunningServer.start(directives)));
     }
 
     @ParameterizedTest
@@ -64,24 +63,8 @@ final class IndexedWritesIT {
 
     @Test
     void aSearchFindsNothingThatHasExpired() throws IOException {
-        AtomicLong skippedMillis = new AtomicLong();
-        Clock clock = new Clock() {
-            @Override
-            public long wallMillis() {
-                return wallMicros() / 1000;
-            }
-
-            @Override
-            public long wallMicros() {
-                return SYSTEM.wallMicros() + 1000 * skippedMillis.get();
-            }
-
-            @Override
-            public long monotonicNanos() {
-                return SYSTEM.monotonicNanos();
-            }
-        };
-        Docs docs = new Docs(testbed.closeLater(RunningServer.start(clock))::port);
+        TestClock clock = TestClock.running();
+        Docs docs = new Docs(testbed.closeLater(RunningServer.start(clock)));
         docs.text("DEBUG", "SET-ACTIVE-EXPIRE", 0);
         docs.write(0, 6, "red");
         docs.text("EXPIRE", "doc:0", 3600);
@@ -91,18 +74,19 @@ final class IndexedWritesIT {
         docs.text("PERSIST", "doc:2");
         docs.text("EXPIRE", "doc:3", 3600);
         docs.assertCount(6, "red");
-        skippedMillis.set(7_200_000);
+        clock.stepWall(7_200_000);
         docs.assertCount(3, "red");
         assertEquals("6", docs.reply("DBSIZE"));
         docs.text("DEBUG", "SET-ACTIVE-EXPIRE", 1);
-        docs.awaitReply("4", "DBSIZE");
+        docs.scheduler().awaitIdle("janitor");
+        assertEquals("4", docs.reply("DBSIZE"));
         docs.awaitIndexed().assertCount(3, "red");
     }
 
     @Test
     void followsSwapsAndIsDroppedByAFlushOfItsDatabase() throws IOException {
         RunningServer server = testbed.closeLater(RunningServer.start());
-        Docs docs = new Docs(server::port).write(0, 5, "red").create().awaitIndexed();
+        Docs docs = new Docs(server).write(0, 5, "red").create().awaitIndexed();
         assertEquals(-1, Pin.lastReplica(server.context().keyspace().wal().pins()), "an index is no replica");
         try (RespClient other = docs.connect()) {
             other.succeed("SELECT", 1);
@@ -122,8 +106,8 @@ final class IndexedWritesIT {
         docs.text("FLUSHDB");
         assertEquals("[]", docs.reply("FT._LIST"));
         assertTrue(server.context().indexes().listener() == null);
-        Await.await(
-                "the files are deleted", () -> !Files.exists(server.directory().resolve("search")));
+        server.scheduler().awaitIdle(Docs.INDEXER);
+        assertFalse(Files.exists(server.directory().resolve("search")));
         docs.create().assertCount(0, "red");
     }
 

@@ -1,56 +1,89 @@
 package io.cairn.server.search.index;
 
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
+import io.cairn.platform.time.Clock;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
 
 /**
- * What the {@link PendingWrites} of all indexes share: their parts of the heap, the indexer, and whether writers must
- * wait for it.
+ * The limits and totals that the {@link PendingWrites} of all indexes share.
+ *
+ * <p>The <em>work</em> of a backlog is the heap of its analyzed documents, which is also a measure of the CPU time that
+ * the indexer or a search needs for them. Its <em>heap</em> is only that of its keys.
  *
  * <p><i>Thread-safe.</i>
  */
-final class Backlog {
-    private static final int HEAP_SHARE = 16;
-    private static final long MIN_WRITE_BYTES = 64 << 10;
+final class Backlog implements AutoCloseable {
+    private static final long MAX_WORK_BYTES = 32 << 20;
 
-    private final long shareBytes;
+    /** The heap of a pending key, apart from its name. */
+    private static final long KEY_BYTES = 144;
+
+    final AtomicInteger indexesBehind = new AtomicInteger();
+    final AtomicInteger indexesBehindOnDeletions = new AtomicInteger();
+
+    private final HeapAccount account;
+    private final Clock clock;
     private final IntSupplier indexes;
     private final Runnable wakeIndexer;
-    private final AtomicInteger indexesBehind = new AtomicInteger();
+    private volatile long keyBytes; // written under the monitor
+    private long cachedBytes;
 
     /** {@code indexes} gives the current number of indexes. */
-    Backlog(long heapBytes, IntSupplier indexes, Runnable wakeIndexer) {
-        this.shareBytes = heapBytes / HEAP_SHARE;
+    Backlog(HeapBudget budget, Clock clock, IntSupplier indexes, Runnable wakeIndexer) {
+        this.account = budget.open(HeapLimit.SEARCH_BACKLOG);
+        this.clock = clock;
         this.indexes = indexes;
         this.wakeIndexer = wakeIndexer;
     }
 
-    /** Returns the heap that a search may need for the documents of the pending keys. */
-    long documentBytes() {
-        return shareBytes;
+    static long heapBytes(String key) {
+        return KEY_BYTES + key.length();
     }
 
-    /** Returns the heap for the writes of one index. */
-    long writeBytes() {
-        return Math.max(MIN_WRITE_BYTES, shareBytes / Math.max(1, indexes.getAsInt()));
+    Clock clock() {
+        return clock;
     }
 
-    /** Returns the heap of writes at which an index stops tracking them, because catching up from the WAL takes less. */
-    long overflowBytes() {
-        return 2 * shareBytes;
+    /** Returns the work at which the backlog of an index is full. */
+    long maxWorkBytes() {
+        return Math.min(MAX_WORK_BYTES, account.limitBytes());
+    }
+
+    /**
+     * Returns the used part of an index's heap for keys. It may exceed an equal share while the others need less.
+     *
+     * @param unreportedBytes the part of {@code ownBytes} that has not been {@linkplain #addKeyBytes added} yet
+     */
+    double heapUsage(long ownBytes, long unreportedBytes) {
+        return Math.min(keyBytes + unreportedBytes, ownBytes * indexes.getAsInt()) / (double) account.limitBytes();
+    }
+
+    synchronized void addKeyBytes(long bytes) {
+        keyBytes += bytes;
+        account.resize(keyBytes + cachedBytes);
+    }
+
+    /** Reserves heap for a document that searches share, and returns whether there was enough. */
+    synchronized boolean tryCache(long bytes) {
+        boolean fits = cachedBytes + bytes <= account.limitBytes() && account.tryResize(keyBytes + cachedBytes + bytes);
+        cachedBytes += fits ? bytes : 0;
+        return fits;
+    }
+
+    synchronized void uncache(long bytes) {
+        cachedBytes -= bytes;
+        account.resize(keyBytes + cachedBytes);
     }
 
     void wakeIndexer() {
         wakeIndexer.run();
     }
 
-    /** Records that an index has fallen behind, or has caught up again. */
-    void changed(boolean isBehind) {
-        indexesBehind.addAndGet(isBehind ? 1 : -1);
-    }
-
-    /** Returns whether writers must wait. */
-    boolean isBehind() {
-        return indexesBehind.get() > 0;
+    @Override
+    public void close() {
+        account.close();
     }
 }

@@ -15,7 +15,6 @@ import io.cairn.server.command.Caller;
 import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Schema;
 import io.cairn.server.search.schema.StoredKey;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -81,9 +80,9 @@ final class DocumentReader {
         batch.mode().quiet(true);
     }
 
-    /** Advances a source. It has no keys for an outdated index, whose keyspace may have been replaced. */
+    /** Advances a scan. It has no keys for an outdated index, whose keyspace may have been replaced. */
     @Nullable
-    List<String> next(KeySource source, PendingWrites pending) throws IOException {
+    List<String> next(PrefixScan source, PendingWrites pending) {
         begin();
         try {
             return pending.isOutdated() ? List.of() : source.next(batch);

@@ -6,26 +6,24 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.platform.files.LocalFiles;
-import io.cairn.platform.time.Stopwatch;
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.search.lucene.CommitPoint;
 import io.cairn.server.search.lucene.IndexFiles;
 import io.cairn.server.search.lucene.Resources;
 import io.cairn.wal.Wal;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.lucene.index.CorruptIndexException;
 import org.apache.lucene.index.IndexFormatTooNewException;
 import org.apache.lucene.index.IndexFormatTooOldException;
@@ -37,141 +35,194 @@ import org.slf4j.LoggerFactory;
  * The thread that opens, advances and closes all indexes, in turns. No failure of an index ends it or reaches the
  * keyspace: the index is closed, releases the writers and the WAL, and is opened again later.
  *
+ * <p>In each round, the builds together get twice the work that the writes have caused. A build therefore also overtakes
+ * an import of keys that it has yet to scan.
+ *
  * <p><i>Confined to the indexer thread</i>, except for the counters.
  */
-final class Indexer {
+final class Indexer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Indexer.class);
-    private static final int MAX_RETRY_SECONDS = 64;
     private static final long MIN_BUILD_SPARE_BYTES = 8 << 20;
-    private static final long FORGET_FAILURES_NANOS = TimeUnit.MINUTES.toNanos(10);
+    private static final long MIN_BUILD_WORK_BYTES = 512 << 10;
+
+    /** After this many rounds without work, all pending keys are indexed, also those that are rewritten constantly. */
+    private static final int IDLE_ROUNDS = 4;
+
+    /** Returns the work that it has done for an index. */
+    private interface Turn {
+        long take(Index index, OpenIndex open) throws IOException;
+    }
 
     final AtomicLong builds = new AtomicLong();
     final AtomicLong failures = new AtomicLong();
+    final WalScan walScan;
 
     private final Engine engine;
     private final EngineContext context;
-    private final CommandExecutor executor;
-    private final Path directory;
+    private final IndexDirectories directories;
     private final Resources resources;
     private final DocumentReader reader;
     private final Readers readers;
     private final Backlog backlog;
+    private final HeapAccount buffers = HeapBudget.PROCESS.open(HeapLimit.SEARCH_BUFFERS);
+
+    /** The indexes whose readiness has yet to be logged, and when they lost it. */
+    private final Map<Index, Long> unreadyMillis = new HashMap<>();
+
+    private long bufferedBytes;
+    private int idleRounds;
 
     Indexer(
             Engine engine,
             CommandExecutor executor,
-            Path directory,
+            IndexDirectories directories,
             Resources resources,
-            Backlog backlog,
-            Readers readers) {
-        this.readers = readers;
+            Backlog backlog) {
         this.engine = engine;
         this.context = engine.context();
-        this.executor = executor;
-        this.directory = directory;
+        this.walScan = new WalScan(executor);
+        this.directories = directories;
         this.resources = resources;
         this.backlog = backlog;
+        this.readers = new Readers(context);
         this.reader = new DocumentReader(context);
     }
 
-    /** Gives each index a turn, and returns whether there is more work. */
-    boolean advance(Collection<Index> indexes) {
-        boolean hasMore = false;
+    /** Gives each index its turns, and returns whether there may be more work. */
+    boolean advance(List<Index> indexes) {
+        indexes.forEach(this::reopenIfDue);
+        boolean hasScanned = walScan.advance(context.keyspace(), indexes);
+        long written = inTurns(indexes, (index, open) -> followWrites(open));
+        List<Index> building = indexes.stream()
+                .filter(index -> index.state() == Index.State.BUILDING)
+                .toList();
+        bufferedBytes = 0;
+        long built = inTurns(
+                building,
+                (index, open) -> build(index, open, Math.max(MIN_BUILD_WORK_BYTES, 2 * written), building.size()));
+        buffers.resize(bufferedBytes);
+        indexes.forEach(this::noteReadiness);
+        boolean hasWorked = hasScanned || written + built > 0;
+        idleRounds = hasWorked || indexes.stream().allMatch(index -> index.pendingKeys() == 0)
+                ? 0
+                : idleRounds % IDLE_ROUNDS + 1;
+        return hasWorked;
+    }
+
+    private long inTurns(List<Index> indexes, Turn turn) {
+        long work = 0;
         for (Index index : indexes) {
+            OpenIndex open = index.open();
             try {
-                hasMore |= index.state() != Index.State.UNSUPPORTED && !index.isDropped && advance(index);
-                limitBuffers(index, indexes);
+                work += open == null || open.pending().isOutdated() ? 0 : turn.take(index, open);
             } catch (IOException | RuntimeException | VirtualMachineError | LinkageError | AssertionError e) {
                 fail(index, e);
             }
         }
-        return hasMore;
+        return work;
     }
 
-    private boolean advance(Index index) throws IOException {
-        OpenIndex open = index.open;
-        boolean isOutdated = open != null && open.pending().isOutdated();
-        Throwable reported = index.reported;
-        if (reported != null) {
-            fail(index, reported);
-            return true;
+    private long followWrites(OpenIndex open) throws IOException {
+        long work = open.indexMissed(reader, backlog.maxWorkBytes());
+        // Nothing waits for the pending keys of a replica that catches up, and they may yet become part of its gap.
+        if (context.primary() || open.pending().gap() == null) {
+            work += open.indexPending(reader, backlog.maxWorkBytes() / 2, idleRounds == IDLE_ROUNDS);
         }
-        if (isOutdated) {
-            close(index);
-            return true;
+        open.maintain();
+        return work;
+    }
+
+    private long build(Index index, OpenIndex open, long allBytes, int building) throws IOException {
+        if (index.isSuperseded()) {
+            index.drop();
+            return 0;
         }
-        if (open == null) {
-            return Stopwatch.nanos() - index.retryNanos >= 0 && open(index);
-        }
-        boolean wasReady = open.isReady();
-        boolean isPaused = !wasReady && open.isNew() && !hasSpace(open);
-        if (isPaused && index.problem == null) {
+        // A build stops before its files would make the keyspace refuse writes.
+        boolean isPaused =
+                resources.spareBytes().getAsLong() < 2 * open.files().bufferedBytes() + MIN_BUILD_SPARE_BYTES;
+        if (isPaused && index.problem() == null) {
             LOG.warn("pausing the build of a search index, free up disk space index={}", index.name());
         }
-        index.problem = isPaused ? "its build is paused because the disk is nearly full" : null;
-        boolean hasMore = open.advance(reader, !isPaused);
-        if (!wasReady && open.isReady()) {
-            LOG.info(
-                    "search index is ready index={} source={} keys={} millis={}",
-                    index.name(),
-                    open.isNew() ? "keyspace" : "wal",
-                    open.sourceKeys(),
-                    index.unreadyMillis());
+        index.pause(isPaused ? "its build is paused because the disk is nearly full" : null);
+        long work = isPaused ? 0 : open.build(reader, allBytes / building);
+        limitBuffer(open.files(), building);
+        return work;
+    }
+
+    /** Only a build keeps documents in the heap between its turns. */
+    private void limitBuffer(IndexFiles files, int building) throws IOException {
+        long bytes = files.bufferedBytes();
+        if (bytes > resources.bufferBytes() / building
+                || HeapBudget.PROCESS.hasWaiters()
+                || !buffers.tryResize(Math.max(buffers.bytes(), bufferedBytes + bytes))) {
+            files.flush();
+        } else {
+            bufferedBytes += bytes;
         }
-        return hasMore;
     }
 
-    /** A build stops before its files would make the keyspace refuse writes. */
-    private boolean hasSpace(OpenIndex open) {
-        return resources.spareBytes().getAsLong() >= 2 * open.files().bufferedBytes() + MIN_BUILD_SPARE_BYTES;
+    private void noteReadiness(Index index) {
+        index.checkLoaded();
+        long nowMillis = resources.clock().monotonicMillis();
+        Index.State state = index.state();
+        if (state == Index.State.CATCHING_UP && unreadyMillis.putIfAbsent(index, nowMillis) == null) {
+            LOG.info("search index has fallen behind and catches up from the WAL index={}", index.name());
+        }
+        Long since = state == Index.State.READY ? unreadyMillis.remove(index) : null;
+        if (since != null) {
+            LOG.info(
+                    "search index is ready index={} keys={} millis={}",
+                    index.name(),
+                    index.builtKeys(),
+                    nowMillis - since);
+        }
     }
 
-    private boolean open(Index index) throws IOException {
+    private void reopenIfDue(Index index) {
+        PendingWrites pending = index.pending();
+        if (pending != null && pending.isOutdated()) {
+            Throwable reported = index.reported();
+            if (reported == null) {
+                close(index, false);
+            } else {
+                fail(index, reported);
+            }
+        }
+        try {
+            if (index.isOpeningDue()) {
+                open(index);
+            }
+        } catch (IOException | RuntimeException | VirtualMachineError | LinkageError | AssertionError e) {
+            fail(index, e);
+        }
+    }
+
+    private void open(Index index) throws IOException {
+        unreadyMillis.put(index, resources.clock().monotonicMillis());
         IndexFiles.initialize(); // before writers can be made to wait
-        Path path = directory.resolve(index.id());
-        if (index.needsRebuild) {
+        Path path = directories.of(index);
+        if (index.needsRebuild()) {
             LocalFiles.deleteRecursively(path);
         }
         Files.createDirectories(path);
         List<String> lineage = new ArrayList<>();
         context.shared(() -> {
             lineage.addAll(engine.lineage());
-            context.keyspace()
-                    .runBetweenCommits(
-                            () -> index.pending = new PendingWrites(context.keyspace(), index.schema(), backlog));
+            context.keyspace().runBetweenCommits(() -> index.track(context.keyspace(), backlog));
         });
-        PendingWrites pending = Objects.requireNonNull(index.pending);
+        PendingWrites pending = Objects.requireNonNull(index.pending());
         IndexFiles files = new IndexFiles(
                 path,
                 index.schema(),
                 resources,
                 point -> lineage.contains(point.generation()) && continues(pending, point));
         try {
-            CommitPoint start = files.start();
-            KeySource source = start == null
-                    ? new PrefixScan(index.schema())
-                    : new WalScan(
-                            index.schema(),
-                            executor,
-                            Wal.require(pending.keyspace().wal()),
-                            start.from(),
-                            pending.keyspace().state().offset(),
-                            Runtime.getRuntime().maxMemory() / 8);
-            index.open = new OpenIndex(
-                    index.schema(),
-                    pending,
-                    files,
-                    new SourceDocuments(source, index.schema(), pending, readers),
-                    lineage.get(0),
-                    resources.clock());
-            builds.addAndGet(start == null ? 1 : 0);
-        } catch (IOException | RuntimeException e) {
+            index.opened(new OpenIndex(index.schema(), pending, files, readers, lineage.get(0), resources.clock()));
+            builds.addAndGet(files.start() == null && !index.isSuperseded() ? 1 : 0);
+        } catch (IOException | RuntimeException | Error e) {
             IOUtils.closeWhileHandlingException(files);
             throw e;
         }
-        index.needsRebuild = false;
-        index.problem = null;
-        return true;
     }
 
     private static boolean continues(PendingWrites pending, CommitPoint point) {
@@ -184,53 +235,30 @@ final class Indexer {
                 && wal.identity().isValid(point.id(), point.to());
     }
 
-    /** Flushes the index that has just had its turn if the buffers of all indexes exceed their share of the heap. */
-    private void limitBuffers(Index index, Collection<Index> indexes) throws IOException {
-        OpenIndex open = index.open;
-        if (open == null || open.isReady()) {
-            return; // a complete index is flushed in each turn
-        }
-        long building = indexes.stream()
-                .filter(other -> other.open != null && other.state() != Index.State.READY)
-                .count();
-        if (building > 1 && open.files().bufferedBytes() > resources.bufferBytes() / building) {
-            open.files().flush();
-        }
-    }
-
     private void fail(Index index, Throwable cause) {
-        PendingWrites pending = index.pending;
+        PendingWrites pending = index.pending();
         boolean isReplaced = pending != null && pending.keyspace() != context.keyspace();
-        close(index);
-        index.reported = null;
-        boolean cannotCatchUp = cause instanceof WalScan.CannotCatchUpException;
-        if (isReplaced || cannotCatchUp) {
-            index.needsRebuild = !isReplaced;
+        backlog.wakeIndexer();
+        if (isReplaced || cause instanceof WalScan.CannotCatchUpException) {
+            close(index, !isReplaced);
             LOG.info(
                     "reopening a search index index={} rebuild={} reason=\"{}\"",
                     index.name(),
-                    index.needsRebuild,
+                    index.needsRebuild(),
                     cause.getMessage());
-            backlog.wakeIndexer();
             return;
         }
+        close(index, isCorruption(cause));
         failures.incrementAndGet();
-        long now = Stopwatch.nanos();
-        index.failures = index.failures > 0 && now - index.failedNanos < FORGET_FAILURES_NANOS ? index.failures + 1 : 1;
-        index.failedNanos = now;
-        index.needsRebuild |= isCorruption(cause);
-        if (index.needsRebuild && index.failures == 1) {
+        int seconds = index.failed(cause.toString().replaceAll("\\p{Cntrl}", " "));
+        if (seconds == 0) {
             LOG.warn(
                     "search index is corrupt and will be rebuilt index={} reason=\"{}\"",
                     index.name(),
                     cause.toString());
-            backlog.wakeIndexer();
-            return;
+        } else {
+            LOG.warn("search index has failed and will be reopened index={} seconds={}", index.name(), seconds, cause);
         }
-        int seconds = Math.min(MAX_RETRY_SECONDS, 1 << Math.min(index.failures - 1, Byte.SIZE));
-        index.retryNanos = now + TimeUnit.SECONDS.toNanos(seconds);
-        index.problem = cause.toString().replaceAll("\\p{Cntrl}", " ");
-        LOG.warn("search index has failed and will be reopened index={} seconds={}", index.name(), seconds, cause);
     }
 
     /** Anything but an error of the file system or the keyspace may come from reading corrupt bytes. */
@@ -251,62 +279,25 @@ final class Indexer {
     }
 
     /** Closes an index without a commit. */
-    void close(Index index) {
-        OpenIndex open = index.open;
-        PendingWrites pending = index.pending;
-        if (pending != null) {
-            pending.outdate();
-            index.unreadyNanos = pending.outdatedNanos();
-        }
-        index.open = null;
-        index.pending = null;
+    void close(Index index, boolean discardsFiles) {
+        unreadyMillis.remove(index);
         try {
-            IOUtils.close(open);
+            IOUtils.close(index.closed(discardsFiles));
         } catch (IOException | RuntimeException e) {
             LOG.warn("search index did not close cleanly index={} reason=\"{}\"", index.name(), e.toString());
         }
     }
 
-    /** Closes a dropped index and deletes its files, so that an index with the same definition starts without them. */
+    /** Closes a dropped index and deletes its files. */
     void drop(Index index) {
-        close(index);
-        try {
-            LocalFiles.deleteRecursively(directory.resolve(index.id()));
-        } catch (IOException | UncheckedIOException e) {
-            LOG.warn(
-                    "cannot delete the files of a dropped search index index={} reason=\"{}\"",
-                    index.name(),
-                    e.toString());
-        }
+        close(index, true);
+        directories.delete(index);
     }
 
-    /** Deletes the directories of all other indexes, and the parent if there are none. */
-    void deleteAllBut(Collection<Index> indexes) {
-        Set<String> kept = indexes.stream().map(Index::id).collect(Collectors.toSet());
-        try {
-            for (Path path : list()) {
-                String name = String.valueOf(path.getFileName());
-                if (name.matches("[0-9a-f]{32}") && !kept.contains(name)) {
-                    LocalFiles.deleteRecursively(path);
-                }
-            }
-            if (kept.isEmpty() && list().isEmpty() && !Files.isSymbolicLink(directory)) {
-                Files.deleteIfExists(directory);
-            }
-        } catch (IOException | UncheckedIOException e) {
-            LOG.warn(
-                    "cannot delete the files of a dropped search index directory={} reason=\"{}\"",
-                    directory,
-                    e.toString());
-        }
-    }
-
-    private List<Path> list() throws IOException {
-        if (!Files.isDirectory(directory)) {
-            return List.of();
-        }
-        try (Stream<Path> paths = Files.list(directory)) {
-            return paths.toList();
-        }
+    @Override
+    public void close() {
+        walScan.close();
+        readers.close();
+        buffers.close();
     }
 }

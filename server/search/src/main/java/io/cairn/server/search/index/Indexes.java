@@ -4,10 +4,13 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.event.IndexHooks;
+import io.cairn.engine.keyspace.event.KeyChange;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.rows.MemoryPool;
-import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.threads.PeriodicTask;
+import io.cairn.server.search.lucene.CommitPoint;
 import io.cairn.server.search.lucene.Resources;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.Pin;
@@ -15,10 +18,12 @@ import io.cairn.wal.WalTruncatedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,8 +32,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The indexes of a node, and the two threads that maintain them.
  *
- * <p>Indexes count towards the memory budget in two ways. Their buffers and pending documents take fixed parts of the
- * heap. Their files are read through the page cache, so their size, up to half of the memory pool, is withheld from
+ * <p>Indexes count towards the memory budget in two ways. Their buffers and pending documents are reserved from the heap
+ * budget. Their files are read through the page cache, so their size, up to half of the memory pool, is withheld from
  * the row cache.
  *
  * <p><i>Thread-safe.</i>
@@ -42,18 +47,19 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
     private final MemoryPool pool;
     private final MemoryPool.Lease lease;
     private final Backlog backlog;
-    private final Readers readers;
+    private final IndexDirectories directories;
     private final Indexer indexer;
     private final PeriodicTask indexing;
     private final PeriodicTask upkeep;
-    private final List<Index> dropped = new ArrayList<>(); // this and the next three are guarded by this
+    private final List<Index> dropped = new ArrayList<>(); // this and the next four are guarded by this
     private boolean hasChanged;
+    private boolean isDefined;
     private @Nullable Pin pin;
     private @Nullable CommitLog pinned;
     private volatile Map<IndexDefinition, Index> byDefinition = Map.of();
     private volatile List<Index> all = List.of();
+    private volatile List<Index> maintained = List.of(); // also the predecessors
     private volatile long cacheBytes;
-    private volatile boolean isWoken;
     private Runnable everyRound = () -> {}; // set before the threads start
 
     /**
@@ -66,21 +72,27 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
         context = engine.context();
         pool = engine.options().rocks().pool();
         Resources resources = new Resources(
-                MemoryBudget.spareHeapBytes(),
+                HeapLimit.heapBytes(),
                 engine.janitor()::spareBytes,
                 engine.clock(),
                 new Semaphore(1),
                 () -> cacheBytes > 0 && cacheBytes < pool.bytes() / 2);
-        backlog = new Backlog(resources.heapBytes(), () -> all.size(), this::wake);
-        readers = new Readers(context);
-        indexer = new Indexer(engine, executor, directory, resources, backlog, readers);
-        Upkeep work = new Upkeep();
+        backlog = new Backlog(HeapBudget.PROCESS, engine.clock(), () -> maintained.size(), this::wake);
+        directories = new IndexDirectories(directory);
+        indexer = new Indexer(engine, executor, directories, resources, backlog);
+        Upkeep work = new Upkeep(engine.clock());
         indexing = context.scheduler()
                 .task("search-indexer", () -> isBehind() ? BLOCKED_MILLIS : IDLE_MILLIS, this::index);
         upkeep = context.scheduler().task("search-upkeep", () -> IDLE_MILLIS, () -> {
             everyRound.run();
-            return work.run(all);
+            return work.run(maintained);
         });
+        indexing.pendingWhile(() -> maintained.stream().anyMatch(Indexes::isBusy));
+        engine.janitor()
+                .scrubber()
+                .includeDerived(() -> maintained.stream()
+                        .flatMap(index -> SegmentCheck.of(index).stream())
+                        .toList());
         lease = pool.count(() -> cacheBytes);
     }
 
@@ -91,43 +103,78 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
         upkeep.start();
     }
 
-    /** The flag is for a thread that is waiting for a lock, which would consume the signal. */
+    private static boolean isBusy(Index index) {
+        return index.problem() == null
+                && (index.state() != Index.State.READY || index.pendingKeys() > 0 || index.isMerging());
+    }
+
     private void wake() {
-        isWoken = true;
         indexing.wake();
     }
 
     /** Adopts the committed definitions of the current keyspace. No batch may be in progress. */
     public synchronized void define(List<IndexDefinition> definitions) {
-        Map<IndexDefinition, Index> previous = new HashMap<>(byDefinition);
         Map<IndexDefinition, Index> next = new LinkedHashMap<>();
         for (IndexDefinition definition : definitions) {
-            Index index = previous.remove(definition.withoutAliases());
-            if (index == null) {
-                index = new Index(definition.withoutAliases());
-                if (index.state() == Index.State.UNSUPPORTED) {
-                    LOG.warn(
-                            "search index is kept but cannot be searched index={} reason=\"{}\"",
-                            index.name(),
-                            index.problem());
-                }
-            }
-            next.put(definition.withoutAliases(), index);
+            Index index = find(definition);
+            next.put(definition.withoutAliases(), index == null ? create(definition.withoutAliases()) : index);
         }
-        previous.values().forEach(index -> index.isDropped = true);
-        for (Index index : all) {
-            PendingWrites pending = index.pending;
-            if (pending != null && (index.isDropped || pending.keyspace() != context.keyspace())) {
-                pending.outdate();
-            }
-        }
-        dropped.addAll(previous.values());
+        isDefined = true;
+        maintained.forEach(index -> index.follow(context.keyspace()));
         byDefinition = next;
         all = List.copyOf(next.values());
-        hasChanged = true;
+        dropUnused();
         context.indexes().listener(all.isEmpty() ? null : this);
         pin(all.isEmpty() ? null : context.keyspace().wal());
+    }
+
+    /** Records that the current indexes came with the keyspace, so that they are {@linkplain Index#isLoading loading}. */
+    public void loading() {
+        all.forEach(Index::loading);
+    }
+
+    private Index create(IndexDefinition definition) {
+        Index index = new Index(definition, CommitPoint.FORMAT, context.clock());
+        if (index.state() == Index.State.UNSUPPORTED) {
+            LOG.warn(
+                    "search index is kept but cannot be searched index={} reason=\"{}\"",
+                    index.name(),
+                    index.problem());
+            return index;
+        }
+        Index former = isDefined
+                ? definition.history().stream()
+                        .map(byDefinition::get)
+                        .filter(Objects::nonNull)
+                        .findAny()
+                        .orElse(null)
+                : directories.findPredecessor(index, context.clock());
+        if (former != null) {
+            index.succeed(former);
+        }
+        return index;
+    }
+
+    /** Drops the indexes that are neither defined nor a predecessor. */
+    private synchronized void dropUnused() {
+        Set<Index> unused = new HashSet<>(maintained);
+        List<Index> used = all.stream().flatMap(Index::withPredecessor).toList();
+        used.forEach(unused::remove);
+        unused.forEach(Index::drop); // first, so that no search relies on an index that misses writes
+        maintained = used;
+        dropped.addAll(unused);
+        hasChanged = true;
         wake();
+    }
+
+    private synchronized void releasePredecessors() {
+        boolean hasReleased = false;
+        for (Index index : all) {
+            hasReleased |= index.releasePredecessor();
+        }
+        if (hasReleased) {
+            dropUnused();
+        }
     }
 
     /** Keeps all of a WAL until the indexes have found out how much of it they need. */
@@ -151,8 +198,8 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
 
     private synchronized void advancePin() {
         long needed = context.keyspace().state().offset();
-        for (Index index : all) {
-            OpenIndex open = index.open;
+        for (Index index : maintained) {
+            OpenIndex open = index.open();
             if (index.problem() == null) {
                 needed = Math.min(needed, open == null || open.pending().isOutdated() ? 0 : open.neededOffset());
             }
@@ -163,12 +210,12 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
     }
 
     private boolean index() {
-        isWoken = false;
+        releasePredecessors();
         List<Index> indexes;
         List<Index> closing;
         boolean deletes;
         synchronized (this) {
-            indexes = all;
+            indexes = maintained;
             closing = List.copyOf(dropped);
             deletes = hasChanged;
             dropped.clear();
@@ -176,31 +223,46 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
         }
         closing.forEach(indexer::drop);
         if (deletes) {
-            indexer.deleteAllBut(indexes);
+            directories.deleteAllBut(indexes);
         }
         boolean hasMore = indexer.advance(indexes);
         if (indexes.stream().anyMatch(index -> index.state() == Index.State.READY && !index.isComplete())) {
             upkeep.wake();
         }
         advancePin();
-        cacheBytes = Math.min(indexes.stream().mapToLong(Index::diskBytes).sum(), pool.bytes() / 2);
-        return hasMore || isWoken;
+        cacheBytes = Math.min(all.stream().mapToLong(Index::diskBytes).sum(), pool.bytes() / 2);
+        return hasMore;
     }
 
     @Override
-    public void committing(List<byte[]> keys, boolean changesLayout, long offset) {
-        List<Index> indexes = all;
+    public void committing(List<KeyChange> changes, boolean changesLayout, long offset) {
+        List<Index> indexes = maintained;
         for (int i = 0; i < indexes.size(); i++) {
-            PendingWrites pending = indexes.get(i).pending;
+            PendingWrites pending = indexes.get(i).pending();
             if (pending != null) {
-                pending.committing(keys, changesLayout, offset);
+                pending.committing(changes, changesLayout, offset);
             }
         }
     }
 
     @Override
     public boolean isBehind() {
-        return backlog.isBehind();
+        return backlog.indexesBehind.get() > 0;
+    }
+
+    @Override
+    public boolean isBehindOnDeletions() {
+        return backlog.indexesBehindOnDeletions.get() > 0;
+    }
+
+    @Override
+    public void admit(KeyChange change) {
+        for (Index index : maintained) {
+            PendingWrites pending = index.pending();
+            if (pending != null) {
+                pending.admit(change);
+            }
+        }
     }
 
     /** Returns the index of a definition, or null if that is not committed yet. */
@@ -218,6 +280,11 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
         return indexer.builds.get();
     }
 
+    /** Returns how much of the WAL the indexes have read to catch up. */
+    public long walBytes() {
+        return indexer.walScan.readBytes();
+    }
+
     /** Returns how often an index has failed or was found corrupt. */
     public long failures() {
         return indexer.failures.get();
@@ -228,15 +295,15 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
         return cacheBytes;
     }
 
-    /** Stops the threads and commits the complete indexes. The engine must still be open. */
+    /** Stops the threads and commits the indexes. The engine must still be open. */
     @Override
     public void close() {
         indexing.stop();
         upkeep.stop();
         indexing.join();
         upkeep.join();
-        for (Index index : all) {
-            OpenIndex open = index.open;
+        for (Index index : maintained) {
+            OpenIndex open = index.open();
             try {
                 if (open != null) {
                     open.commit();
@@ -244,13 +311,14 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
             } catch (IOException | RuntimeException e) {
                 LOG.warn("cannot commit a search index at shutdown index={} reason=\"{}\"", index.name(), e.toString());
             }
-            indexer.close(index);
+            indexer.close(index, false);
         }
         synchronized (this) {
             dropped.forEach(indexer::drop);
         }
         context.indexes().listener(null);
-        readers.close();
+        indexer.close();
+        backlog.close();
         pin(null);
         lease.close();
     }

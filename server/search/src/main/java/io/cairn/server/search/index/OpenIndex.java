@@ -2,24 +2,33 @@ package io.cairn.server.search.index;
 
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.platform.time.Clock;
-import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.search.lucene.CommitPoint;
 import io.cairn.server.search.lucene.IndexFiles;
+import io.cairn.server.search.lucene.StoredDocuments;
+import io.cairn.server.search.lucene.StoredDocuments.Difference;
 import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Schema;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.util.IOUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index that is attached to one keyspace. It reads the keys of its {@link KeySource}, and from then on only the
- * pending ones. After a failure or a replacement of the keyspace it is closed without a commit, as if by a crash, and
- * another is opened.
+ * An index that is attached to one keyspace. It indexes keys from three sources: the pending ones, those that the
+ * {@link WalScan} finds in its gap, and those of its build. It always reads their current values, so their order does not
+ * matter. After a failure or a replacement of the keyspace it is closed without a commit, as if by a crash, and another is
+ * opened.
  *
  * <p><i>Thread-safe.</i> Only the indexer advances and closes it.
  */
@@ -30,35 +39,55 @@ final class OpenIndex implements Closeable {
     /** An unchanged index is committed after this much WAL, so that it can release it. */
     private static final long IDLE_COMMIT_BYTES = 64 << 20;
 
+    /** What a step of a build counts as if it finds no key of the index's type. */
+    private static final int EMPTY_STEP_BYTES = 64 << 10;
+
     private final Schema schema;
     private final PendingWrites pending;
     private final IndexFiles files;
     private final String generation;
     private final Clock clock;
-    private final boolean isNew;
-    private volatile @Nullable SourceDocuments source;
+    private final LongAdder readKeys = new LongAdder();
+    private volatile @Nullable SourceDocuments build;
+    private volatile CommitPoint.@Nullable Build built;
     private volatile @Nullable CommitPoint committed;
-    private volatile long committedNanos = Stopwatch.nanos();
-    private final LongAdder sourceKeys = new LongAdder();
+    private volatile long committedNanos;
     private volatile long diskBytes;
-    private boolean hasIndexedWrites;
-    private long maintainedNanos = Stopwatch.nanos();
+    private volatile int unaffordableKeys;
+    private volatile long caughtUpBytes;
 
-    OpenIndex(
-            Schema schema,
-            PendingWrites pending,
-            IndexFiles files,
-            SourceDocuments source,
-            String generation,
-            Clock clock) {
+    // Confined to the indexer.
+    private final Set<String> missedKeys = new LinkedHashSet<>();
+    private long missedUpTo;
+    private boolean hasOnlyBuiltKeys;
+    private long maintainedNanos;
+
+    /** Continues from the commit that the files have opened, if there is one. */
+    OpenIndex(Schema schema, PendingWrites pending, IndexFiles files, Readers readers, String generation, Clock clock)
+            throws IOException {
         this.generation = generation;
         this.schema = schema;
         this.pending = pending;
         this.files = files;
-        this.source = source;
         this.clock = clock;
-        this.committed = files.start();
-        this.isNew = committed == null;
+        maintainedNanos = clock.monotonicNanos();
+        committedNanos = maintainedNanos;
+        CommitPoint start = files.start();
+        committed = start;
+        if (start == null) {
+            hasOnlyBuiltKeys = true;
+            build = new SourceDocuments(new PrefixScan(schema), schema, pending, readers);
+            return;
+        }
+        pending.missed(start.from(), pending.firstOffset());
+        CommitPoint.Build position = start.build();
+        if (position == null) {
+            publishFirstReader();
+        } else {
+            built = position;
+            readKeys.add(position.keys());
+            build = new SourceDocuments(new PrefixScan(schema, position), schema, pending, readers);
+        }
     }
 
     PendingWrites pending() {
@@ -69,34 +98,38 @@ final class OpenIndex implements Closeable {
         return files;
     }
 
-    /** Returns whether it is built from the keys, rather than from a commit and the WAL. */
-    boolean isNew() {
-        return isNew;
+    boolean isBuilding() {
+        return build != null;
     }
 
-    boolean isReady() {
-        return source == null && !pending.isOutdated();
-    }
-
-    /** Returns whether a crash would not need a rebuild. Without a WAL it always does, so there is nothing to wait for. */
+    /** Returns whether a crash would need no build. Without a WAL it always does, so there is nothing to wait for. */
     boolean isDurable() {
         CommitPoint point = committed;
-        return (point != null && point.generation().equals(generation))
+        return (point != null && point.build() == null && point.generation().equals(generation))
                 || !pending.keyspace().wal().isEnabled();
     }
 
     double progress() {
-        SourceDocuments now = source;
-        return now == null ? 1 : now.progress();
+        SourceDocuments now = build;
+        if (now != null) {
+            return now.progress();
+        }
+        PendingWrites.Gap gap = pending.gap();
+        long done = caughtUpBytes;
+        return gap == null ? 1 : done / (double) (done + gap.to() - gap.from());
     }
 
-    /** Returns the number of keys that have been read from the source. */
-    long sourceKeys() {
-        return sourceKeys.sum();
+    /** Returns the number of keys that have been read for the build and for gaps. */
+    long readKeys() {
+        return readKeys.sum();
     }
 
     long diskBytes() {
         return diskBytes;
+    }
+
+    int unaffordableKeys() {
+        return unaffordableKeys;
     }
 
     /** Returns the offset from which the WAL must be kept. */
@@ -105,90 +138,203 @@ final class OpenIndex implements Closeable {
         return point == null ? pending.fromOffset() : point.from();
     }
 
+    // ---- the turns of the indexer, each of which returns the work that it has done
+
     /**
-     * Does a bounded amount of work, and returns whether there is more.
+     * Indexes the pending keys that are due.
      *
-     * @param mayBuild false while the disk is nearly full, when only the pending keys are indexed
+     * @param isUrgent whether all are due
      */
-    boolean advance(DocumentReader reader, boolean mayBuild) throws IOException {
-        SourceDocuments now = source;
-        List<PendingWrites.Write> due = pending.due(now != null);
-        List<PendingWrites.Write> done = index(reader, due);
-        if (!done.isEmpty() && now != null) {
-            hasIndexedWrites = true;
-            now.supersede(done.stream().map(PendingWrites.Write::key).toList());
+    long indexPending(DocumentReader reader, long maxBytes, boolean isUrgent) throws IOException {
+        Map<String, PendingWrite> due = new LinkedHashMap<>();
+        pending.due(isUrgent || isBuilding()).forEach(write -> due.put(write.key(), write));
+        List<PendingExpiries.Change> times = pending.dueExpiries();
+        for (PendingExpiries.Change time : times.stream()
+                .sorted(Comparator.comparing(PendingExpiries.Change::key))
+                .toList()) {
+            files.putExpiry(time.key(), time.millis());
         }
-        boolean maintains = Stopwatch.nanos() - maintainedNanos >= MAINTENANCE_NANOS;
-        if (maintains) {
-            maintainedNanos = Stopwatch.nanos();
+        if (due.isEmpty() && times.isEmpty()) {
+            return 0;
+        }
+        Turn turn = index(reader, List.copyOf(due.keySet()), maxBytes);
+        publish(turn.indexed().stream().map(due::get).toList(), times);
+        turn.locked().stream().map(due::get).forEach(pending::postpone);
+        return turn.bytes() + times.size();
+    }
+
+    boolean hasMissedKeys() {
+        return !missedKeys.isEmpty();
+    }
+
+    /** Takes the keys that the gap names up to an offset. */
+    void missed(Set<String> keys, long upTo) {
+        missedKeys.addAll(keys);
+        missedUpTo = upTo;
+        shrinkGap();
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // There is one writer.
+    private void shrinkGap() {
+        PendingWrites.Gap gap = pending.gap();
+        if (gap != null && missedKeys.isEmpty()) {
+            pending.caughtUp(missedUpTo);
+            caughtUpBytes = missedUpTo >= gap.to() ? 0 : caughtUpBytes + missedUpTo - gap.from();
+        }
+    }
+
+    /** Indexes some of the keys of the gap. */
+    long indexMissed(DocumentReader reader, long maxBytes) throws IOException {
+        if (missedKeys.isEmpty()) {
+            return 0;
+        }
+        List<String> keys =
+                missedKeys.stream().limit(4L * PendingWrites.TURN_KEYS).toList();
+        Turn turn = index(reader, keys, maxBytes);
+        publish(List.of(), List.of());
+        turn.indexed().forEach(missedKeys::remove);
+        readKeys.add(turn.indexed().size());
+        shrinkGap();
+        return turn.bytes();
+    }
+
+    /** Advances the build. */
+    long build(DocumentReader reader, long maxBytes) throws IOException {
+        SourceDocuments source = build;
+        long bytes = 0;
+        while (source != null && bytes < maxBytes && !pending.isOutdated()) {
+            List<Document> documents = source.next(reader);
+            if (documents == null) {
+                source.close();
+                build = null;
+                publishFirstReader();
+                return bytes + EMPTY_STEP_BYTES;
+            }
+            if (source.isBlocked()) {
+                break;
+            }
+            bytes += documents.isEmpty() ? EMPTY_STEP_BYTES : 0;
+            for (Document document : documents) {
+                files.put(document, hasOnlyBuiltKeys);
+                bytes += document.heapBytes();
+                readKeys.increment();
+                built = new CommitPoint.Build(readKeys.sum(), document.key());
+            }
+        }
+        return bytes;
+    }
+
+    /** Starts merges and publishes their results, once per second. */
+    void maintain() throws IOException {
+        if (clock.monotonicNanos() - maintainedNanos >= MAINTENANCE_NANOS) {
             files.maintain();
             diskBytes = files.diskBytes();
+            publish(List.of(), List.of());
+            maintainedNanos = clock.monotonicNanos();
         }
-        if (!done.isEmpty() || maintains) {
-            pending.indexed(done, now == null ? files.reader(pending.reader()) : null);
-        }
-        if (done.size() < due.size()) {
-            pending.postpone(due);
-        }
-        return (now != null && mayBuild && readSource(reader, now)) || !done.isEmpty();
     }
 
-    private boolean readSource(DocumentReader reader, SourceDocuments now) throws IOException {
-        List<Document> documents = now.next(reader);
-        if (documents == null) {
-            pending.indexed(List.of(), files.reader(null));
-            diskBytes = files.diskBytes();
-            source = null;
-            now.close();
-            return false;
-        }
-        put(documents, isNew && !hasIndexedWrites);
-        sourceKeys.add(documents.size());
-        return !now.isBlocked();
-    }
+    private record Turn(List<String> indexed, List<String> locked, long bytes) {}
 
-    /** Returns the writes that were indexed. It skips locked keys, so that a long script delays no other writers. */
-    private List<PendingWrites.Write> index(DocumentReader reader, List<PendingWrites.Write> writes)
-            throws IOException {
-        List<String> keys = writes.stream().map(PendingWrites.Write::key).toList();
-        List<PendingWrites.Write> done = new ArrayList<>();
-        for (int at = 0; at < keys.size() && !pending.isOutdated(); ) {
-            List<Document> documents = reader.read(schema, pending, keys.subList(at, keys.size()));
-            put(documents, false);
-            done.addAll(writes.subList(at, at + documents.size()));
-            at += Math.max(1, documents.size());
-        }
-        return done;
-    }
-
-    private void put(List<Document> documents, boolean areNew) throws IOException {
+    /**
+     * Indexes the first of some distinct keys. It skips locked ones, so that a long script delays no other writers. The
+     * documents are compared with the reader, so the caller must {@link #publish} a new one afterwards.
+     */
+    private Turn index(DocumentReader reader, List<String> keys, long maxBytes) throws IOException {
+        DirectoryReader current = pending.reader();
+        StoredDocuments stored = current == null ? null : new StoredDocuments(current);
+        long columnBytes = current == null ? 0 : (long) Long.BYTES * current.maxDoc();
+        List<String> indexed = new ArrayList<>();
+        List<String> locked = new ArrayList<>();
         long bytes = 0;
-        for (Document document : documents) {
-            files.put(document, areNew);
-            bytes += document.heapBytes();
+        for (int at = 0;
+                at < keys.size() && bytes < maxBytes && !pending.isOutdated();
+                at = indexed.size() + locked.size()) {
+            List<Document> documents = reader.read(schema, pending, keys.subList(at, keys.size()));
+            if (documents.isEmpty()) {
+                locked.add(keys.get(at));
+            }
+            for (Document document : documents) {
+                Difference difference = stored == null ? Difference.VALUES : stored.compare(document);
+                // For a few keys of a large index, rewriting their documents is cheaper than rewriting the column.
+                if (difference == Difference.EXPIRY && columnBytes <= keys.size() * document.heapBytes()) {
+                    files.putExpiry(document.key(), document.expireAtMillis());
+                } else if (difference != Difference.NONE) {
+                    files.put(document, difference == Difference.NOT_STORED);
+                }
+                indexed.add(document.key());
+                bytes += document.heapBytes();
+            }
         }
-        if (!documents.isEmpty()) {
-            pending.documentBytes(bytes / documents.size());
+        if (!indexed.isEmpty()) {
+            pending.usualBytes(bytes / indexed.size());
+            hasOnlyBuiltKeys = false;
+            SourceDocuments source = build;
+            if (source != null) {
+                source.supersede(indexed);
+            }
+        }
+        return new Turn(indexed, locked, bytes);
+    }
+
+    private void publish(List<PendingWrite> writes, List<PendingExpiries.Change> times) throws IOException {
+        DirectoryReader next = isBuilding() ? null : files.reader(pending.reader());
+        try {
+            if (next != null) {
+                unaffordableKeys = new StoredDocuments(next).unaffordableKeys().size();
+            }
+        } finally {
+            pending.indexed(writes, times, next);
         }
     }
+
+    /** The keys that were too large for the heap of an earlier process are read again. */
+    private void publishFirstReader() throws IOException {
+        diskBytes = files.diskBytes();
+        DirectoryReader first = Objects.requireNonNull(files.reader(null));
+        try {
+            List<String> unaffordable = new StoredDocuments(first).unaffordableKeys();
+            unaffordableKeys = unaffordable.size();
+            if (files.start() != null) {
+                unaffordable.forEach(pending::retry);
+            }
+        } catch (IOException | RuntimeException e) {
+            IOUtils.closeWhileHandlingException(first);
+            throw e;
+        }
+        pending.indexed(List.of(), List.of(), first);
+    }
+
+    // ---- commits
 
     boolean isCommitDue() {
         CommitPoint point = committed;
-        if (!isReady() || point == null || pending.keyspace().failure() != null) {
-            return isReady() && !isDurable();
+        // A restart forgets the former generations, and only a few former IDs are kept.
+        if (pending.isExact()
+                && (!isDurable()
+                        || (point != null
+                                && !point.id()
+                                        .equals(pending.keyspace()
+                                                .state()
+                                                .identity()
+                                                .id())))) {
+            return true;
         }
-        if (!point.generation().equals(generation)
-                || !point.id().equals(pending.keyspace().state().identity().id())) {
-            return true; // a restart forgets the former generations, and only a few former IDs are kept
-        }
-        return Stopwatch.nanos() - committedNanos >= COMMIT_NANOS
-                && (files.isDirty() || pending.fromOffset() - point.from() >= IDLE_COMMIT_BYTES);
+        return clock.monotonicNanos() - committedNanos >= COMMIT_NANOS
+                && (point == null
+                        || files.isDirty()
+                        || (pending.keyspace().state().offset() - point.from() >= IDLE_COMMIT_BYTES));
     }
 
-    /** Commits a complete index. The WAL is synced first, so that a power failure cannot leave the index ahead of it. */
+    /** Commits the index, also during a build. The WAL is synced first, so that a power failure cannot leave the index ahead of it. */
     void commit() throws IOException {
         Keyspace keyspace = pending.keyspace();
-        if (!isReady() || !keyspace.wal().isEnabled() || keyspace.failure() != null) {
+        boolean isPartial = isBuilding();
+        CommitPoint.Build position = isPartial ? built : null;
+        if (pending.isOutdated()
+                || (isPartial && position == null)
+                || !keyspace.wal().isEnabled()
+                || keyspace.failure() != null) {
             return;
         }
         long from = pending.fromOffset();
@@ -199,19 +345,20 @@ final class OpenIndex implements Closeable {
                         from,
                         keyspace.state().offset(),
                         pending.layout(),
-                        clock.wallMillis())),
+                        clock.wallMillis(),
+                        position)),
                 made -> {
                     keyspace.wal().sync();
                     return !pending.isOutdated();
                 });
         if (point != null) {
             committed = point;
-            committedNanos = Stopwatch.nanos();
+            committedNanos = clock.monotonicNanos();
         }
     }
 
     @Override
     public void close() throws IOException {
-        IOUtils.close(pending::close, source, files);
+        IOUtils.close(pending::close, build, files);
     }
 }

@@ -1,10 +1,14 @@
 package io.cairn.server.search.index;
 
 import io.cairn.engine.entry.ByteText;
+import io.cairn.engine.keyspace.event.KeyChange;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
-import io.cairn.engine.rows.LargeRows;
+import io.cairn.engine.rows.Need;
+import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.platform.time.Clock;
 import io.cairn.platform.time.Stopwatch;
+import io.cairn.server.search.index.WriteEffects.Effect;
 import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Schema;
 import java.io.IOException;
@@ -13,87 +17,42 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.ToIntFunction;
 import org.apache.lucene.index.DirectoryReader;
-import org.apache.lucene.index.IndexReader;
 import org.apache.lucene.util.IOUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A reader of an index, and the keys that were written since it was opened. Together they describe the keyspace
- * exactly, once the index is built: a search hides the pending keys in the reader, and matches their current values.
+ * exactly: a search hides the pending keys in the reader, and matches their current values. A key is added before its
+ * new value becomes visible, and removed together with the publication of a reader that has that value.
  *
- * <p>A key is added before its new value becomes visible, and removed together with the publication of a reader that
- * has that value. Writes also form a chain, from which a search learns what was written after its {@link Snapshot}.
+ * <p>The <em>load</em> is the number of keys or their {@linkplain Backlog work}, relative to its limit:
+ *
+ * <pre>
+ *   load or heap usage of 1/2   the indexer starts at once
+ *   load or heap usage of 1     clients wait if their writes would add to the backlog
+ *   load of 2                   searches wait, instead of analyzing that many documents
+ *   heap usage of 2             the keys are discarded, and become a {@link Gap} that is read from the WAL
+ * </pre>
  *
  * <p><i>Thread-safe.</i>
  */
 public final class PendingWrites {
-    /** Writers wait at this many keys, or earlier if the documents are large. */
-    private static final int MAX_KEYS = 2048;
+    /** The most keys that the indexer takes in one turn. */
+    static final int TURN_KEYS = 1024;
 
-    private static final int MIN_KEYS = 16;
-
-    /** The heap of a write, apart from the bytes of its key. */
-    private static final int WRITE_BYTES = 144;
-
+    private static final int MAX_KEYS = 2 * TURN_KEYS;
     private static final int REFRESH_KEYS = 256;
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** One write of a key, with what searches have found out about it. */
-    public static final class Write {
-        private final String key;
-        private final long startOffset;
-        private final long nanos;
-        private final long chainBytes; // the heap of all earlier writes
-        private volatile @Nullable Write next;
-        private volatile @Nullable Document document;
-        private volatile @Nullable Location location;
+    /** New expiry times are collected for this long per million documents, because they rewrite a column. */
+    private static final long EXPIRY_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-        private record Location(IndexReader reader, int doc) {}
+    /** A backlog that is full again within this time counts as having lasted. */
+    private static final long RELIEF_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-        private Write(String key, long startOffset, long nanos, long chainBytes) {
-            this.chainBytes = chainBytes;
-            this.key = key;
-            this.startOffset = startOffset;
-            this.nanos = nanos;
-        }
-
-        /** Returns the key. */
-        public String key() {
-            return key;
-        }
-
-        /** Returns the document of this write if a search has read it, and nothing in it has expired since. */
-        public @Nullable Document document(long nowMillis) {
-            Document known = document;
-            return known != null && nowMillis < Math.min(known.expireAtMillis(), known.fieldsExpireAtMillis())
-                    ? known
-                    : null;
-        }
-
-        /** Remembers a document that was read before the key was written again, unless it is large. */
-        public void document(Document read) {
-            if (read.heapBytes() <= LargeRows.THRESHOLD_BYTES) {
-                document = read;
-            }
-        }
-
-        /** Returns the number of the key's outdated document in a reader, or -1. It is looked up once per reader. */
-        public int doc(IndexReader reader, ToIntFunction<String> lookup) {
-            Location known = location;
-            if (known == null || !known.reader().equals(reader)) {
-                known = new Location(reader, lookup.applyAsInt(key));
-                location = known;
-            }
-            return known.doc();
-        }
-
-        /** Returns the write that followed this one, or null if there is none yet. */
-        public @Nullable Write next() {
-            return next;
-        }
-    }
+    /** For at most this long, writers let a search that has waited go first. */
+    private static final long SEARCH_PRIORITY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
      * The state at one moment.
@@ -101,29 +60,51 @@ public final class PendingWrites {
      * @param reader has a reference that the caller must release
      * @param writes the latest write of each pending key, oldest first
      */
-    public record Snapshot(DirectoryReader reader, List<Write> writes, Write last) {}
+    public record Snapshot(DirectoryReader reader, List<PendingWrite> writes, WriteChain last) {}
+
+    /** A range of the WAL whose keys may be neither indexed nor pending. */
+    record Gap(long from, long to) {}
 
     private final Keyspace keyspace;
-    private final Schema schema;
+    private final WriteEffects effects;
     private final long layout;
+    private final long firstOffset;
     private final Backlog backlog;
-    private final Map<String, Write> byKey = new LinkedHashMap<>();
-    private Write last = new Write("", 0, 0, 0);
-    private long chainBytes;
+    private final Clock clock;
+    private final Map<String, PendingWrite> byKey = new LinkedHashMap<>();
+    private final PendingExpiries expiries = new PendingExpiries();
+    private WriteChain last = new WriteChain("");
     private @Nullable DirectoryReader reader;
-    private int maxKeys = REFRESH_KEYS;
-    private boolean isBehind;
+    private @Nullable Gap gap;
+    private long keyBytes;
+    private long reportedBytes;
+    private long workBytes;
+    private int deletions;
+    private boolean isWorthRefresh;
+    private boolean isBehindOnDeletions;
+    private boolean isSearchWaiting;
+    private long searchableNanos; // in real time
+    private long behindNanos;
+    private long relievedNanos;
+    private volatile long usualBytes;
     private volatile long offset;
+    private volatile long unsearchableNanos;
+    private volatile boolean isBehind;
+    private volatile boolean isExact;
+    private volatile boolean isSearchable;
     private volatile boolean isOutdated;
-    private volatile long outdatedNanos;
 
     /** Starts at the applied offset, between two commits. */
-    PendingWrites(Keyspace keyspace, Schema schema, Backlog backlog) {
+    PendingWrites(Keyspace keyspace, Schema schema, Backlog backlog, long unsearchableNanos) {
         this.keyspace = keyspace;
-        this.schema = schema;
+        this.effects = new WriteEffects(schema);
         this.backlog = backlog;
+        this.clock = backlog.clock();
         this.layout = layoutOf(keyspace.state());
-        this.offset = keyspace.state().offset();
+        this.firstOffset = keyspace.state().offset();
+        this.offset = firstOffset;
+        this.unsearchableNanos = unsearchableNanos;
+        this.relievedNanos = clock.monotonicNanos() - RELIEF_NANOS;
     }
 
     private static long layoutOf(AppliedState state) {
@@ -142,149 +123,342 @@ public final class PendingWrites {
         return layout;
     }
 
+    /** Returns the offset from which the writes have been tracked. */
+    long firstOffset() {
+        return firstOffset;
+    }
+
+    // ---- for writers
+
+    /** See {@link Indexes#admit}. */
+    void admit(KeyChange change) {
+        Effect effect = isBehind ? effects.of(change) : Effect.UNRELATED;
+        if (effect != Effect.UNRELATED && effect != Effect.NONE && !(effect == Effect.EXPIRY && admitsExpiry(change))) {
+            throw new WouldBlockException((Need.Until) () -> !isBehind);
+        }
+    }
+
+    private synchronized boolean admitsExpiry(KeyChange change) {
+        return heapUsage() < 1 && collectsExpiry(ByteText.of(change.key()), change);
+    }
+
+    private boolean collectsExpiry(String key, KeyChange change) {
+        return isExact && !byKey.containsKey(key) && PendingExpiries.canCollect(change, clock.wallMillis());
+    }
+
     /** See {@link Indexes#committing}. */
-    void committing(List<byte[]> keys, boolean changesLayout, long endOffset) {
+    void committing(List<KeyChange> changes, boolean changesLayout, long endOffset) {
         if (changesLayout && layoutOf(keyspace.state()) != layout) {
             outdate();
         }
-        for (int i = 0; i < keys.size(); i++) {
-            if (schema.covers(keys.get(i))) {
-                add(keys.subList(i, keys.size()));
+        for (int i = 0; i < changes.size(); i++) {
+            Effect effect = effects.of(changes.get(i));
+            if (effect != Effect.UNRELATED) {
+                add(changes.subList(i, changes.size()), effect, endOffset);
                 break;
             }
         }
         offset = endOffset;
     }
 
-    private synchronized void add(List<byte[]> keys) {
-        long nanos = Stopwatch.nanos();
-        boolean wasWorthRefresh = isWorthRefresh();
-        for (byte[] key : keys) {
-            if (isOutdated || !schema.covers(key)) {
+    private synchronized void add(List<KeyChange> changes, Effect ofFirst, long endOffset) {
+        long nanos = clock.monotonicNanos();
+        boolean overflows = false;
+        for (int i = 0; i < changes.size() && !isOutdated; i++) {
+            KeyChange change = changes.get(i);
+            Effect effect = i == 0 ? ofFirst : effects.of(change);
+            if (effect == Effect.UNRELATED) {
                 continue;
             }
-            if (heldBytes() + key.length > backlog.overflowBytes()) { // one commit is too large, or writers cannot wait
-                outdate();
-                return;
+            String key = ByteText.of(change.key());
+            last = last.append(key);
+            if (effect == Effect.NONE || overflows) {
+                continue;
             }
-            Write write = new Write(ByteText.of(key), offset, nanos, chainBytes);
-            chainBytes += WRITE_BYTES + key.length;
-            forget(byKey.remove(write.key));
-            byKey.put(write.key, write);
-            last.next = write;
-            last = write;
+            if (effect == Effect.EXPIRY && collectsExpiry(key, change)) {
+                expiries.add(key, change, offset, nanos);
+            } else {
+                put(new PendingWrite(
+                        key, offset, nanos, effects.documentBytes(change, usualBytes), effect == Effect.DELETION));
+            }
+            overflows = heapUsage() > 2;
         }
-        updateBehind();
-        if (!wasWorthRefresh && isWorthRefresh()) {
+        if (overflows && keyspace.wal().isEnabled()) {
+            missed(fromOffset(), endOffset);
+            clear();
+        } else if (overflows) {
+            outdate();
+        }
+        update();
+    }
+
+    private void put(PendingWrite write) {
+        expiries.remove(write.key());
+        PendingWrite former = byKey.remove(write.key());
+        if (former != null) {
+            count(former, -1);
+        }
+        byKey.put(write.key(), write);
+        count(write, 1);
+    }
+
+    private void count(PendingWrite write, int sign) {
+        keyBytes += sign * Backlog.heapBytes(write.key());
+        workBytes += sign * write.documentBytes;
+        deletions += write.isDeletion ? sign : 0;
+        if (write.document != null) {
+            write.document = null;
+            backlog.uncache(write.documentBytes);
+        }
+    }
+
+    private void clear() {
+        byKey.values().forEach(write -> count(write, -1));
+        byKey.clear();
+        expiries.clear();
+    }
+
+    private double heapUsage() {
+        long bytes = keyBytes + expiries.heapBytes();
+        return backlog.heapUsage(bytes, bytes - reportedBytes);
+    }
+
+    /** Derives the flags. Every change of the keys, the reader or the gap ends with this. */
+    private void update() {
+        long bytes = keyBytes + expiries.heapBytes();
+        if (bytes != reportedBytes) {
+            backlog.addKeyBytes(bytes - reportedBytes);
+            reportedBytes = bytes;
+        }
+        double load = Math.max(byKey.size() / (double) MAX_KEYS, workBytes / (double) backlog.maxWorkBytes());
+        double heapUsage = heapUsage();
+        updateSearchable(load);
+        updateBehind(load >= 1 || heapUsage >= 1 || isSearchWaiting);
+        if (isBehindOnDeletions != (deletions >= TURN_KEYS || (deletions > 0 && heapUsage >= 1))) {
+            isBehindOnDeletions = !isBehindOnDeletions;
+            backlog.indexesBehindOnDeletions.addAndGet(isBehindOnDeletions ? 1 : -1);
+        }
+        boolean wasWorthRefresh = isWorthRefresh;
+        isWorthRefresh = byKey.size() >= REFRESH_KEYS || Math.max(load, heapUsage) >= 0.5;
+        if (isWorthRefresh && !wasWorthRefresh) {
             backlog.wakeIndexer();
         }
     }
 
-    private Write oldest() {
-        return byKey.values().iterator().next();
-    }
-
-    /** The oldest pending write holds the chain of all later ones, even if those repeat a few keys. */
-    private long heldBytes() {
-        return byKey.isEmpty() ? 0 : chainBytes - oldest().chainBytes;
-    }
-
-    private static void forget(@Nullable Write write) {
-        if (write != null) {
-            write.document = null;
-            write.location = null;
+    private void updateSearchable(double load) {
+        boolean willBeExact = reader != null && gap == null && !isOutdated;
+        boolean willBeSearchable = willBeExact && load <= 2;
+        if (willBeSearchable && !isSearchable) {
+            searchableNanos = Stopwatch.nanos();
+        } else if (!willBeSearchable && isSearchable) {
+            unsearchableNanos = clock.monotonicNanos();
+        }
+        isExact = willBeExact;
+        isSearchable = willBeSearchable;
+        if (isSearchWaiting) {
+            isSearchWaiting = isExact && (!isSearchable || Stopwatch.nanos() - searchableNanos < SEARCH_PRIORITY_NANOS);
         }
     }
 
-    private boolean isWorthRefresh() {
-        return byKey.size() >= Math.min(REFRESH_KEYS, maxKeys / 2) || heldBytes() >= backlog.writeBytes() / 4;
-    }
-
-    private void updateBehind() {
-        boolean mustWait = byKey.size() >= maxKeys || heldBytes() >= backlog.writeBytes();
-        if (mustWait != isBehind) {
-            isBehind = mustWait;
-            backlog.changed(mustWait);
+    private void updateBehind(boolean isFull) {
+        if (isFull != isBehind) {
+            long nanos = clock.monotonicNanos();
+            if (!isFull) {
+                relievedNanos = nanos;
+            } else if (nanos - relievedNanos >= RELIEF_NANOS) {
+                behindNanos = nanos;
+            }
+            isBehind = isFull;
+            backlog.indexesBehind.addAndGet(isFull ? 1 : -1);
         }
     }
 
-    /** Returns the oldest writes if it is time to index them. A hot key is always young, so it may stay pending. */
-    synchronized List<Write> due(boolean isUrgent) {
-        boolean isDue = !byKey.isEmpty()
-                && (isUrgent || isWorthRefresh() || Stopwatch.nanos() - oldest().nanos >= REFRESH_NANOS);
-        return isDue ? byKey.values().stream().limit(MAX_KEYS / 2).toList() : List.of();
+    // ---- for searches
+
+    /** Returns whether the reader and the pending keys describe the keyspace. */
+    boolean isExact() {
+        return isExact;
     }
 
-    /** Adapts the number of keys at which writers wait to the average size of recent documents. */
-    synchronized void documentBytes(long averageBytes) {
-        maxKeys = (int) Math.max(MIN_KEYS, Math.min(MAX_KEYS, backlog.documentBytes() / averageBytes));
-        updateBehind();
+    /** Returns whether they do, and the backlog is small enough for a search. */
+    boolean isSearchable() {
+        return isSearchable;
     }
 
     /**
-     * Removes the keys of writes that have been indexed, unless they were written again.
+     * Returns the current state, or null if a search must wait.
      *
-     * @param next a reader that has these writes, whose reference passes to this object; null if it has not changed
+     * @param canWait false if the search accepts any backlog
      */
-    void indexed(List<Write> writes, @Nullable DirectoryReader next) throws IOException {
+    synchronized @Nullable Snapshot snapshot(long nowMillis, boolean canWait) {
+        for (PendingExpiries.Change change : expiries.removeEffective(nowMillis)) {
+            put(new PendingWrite(change.key(), change.startOffset(), clock.monotonicNanos(), usualBytes, false));
+        }
+        update();
+        DirectoryReader acquired = canWait && !admitsSearch() ? null : acquireReader();
+        return acquired == null ? null : new Snapshot(acquired, new ArrayList<>(byKey.values()), last);
+    }
+
+    /** Returns whether a search may proceed. If not, writers cannot fill the backlog again before it is retried. */
+    private boolean admitsSearch() {
+        isSearchWaiting = !isSearchable;
+        update();
+        return isSearchable;
+    }
+
+    /** Returns the heap of pending documents above which a search should wait for the indexer. */
+    public long maxSearchBytes() {
+        return 2 * backlog.maxWorkBytes();
+    }
+
+    /**
+     * Replaces the estimated work of a write with that of the document that a search has read.
+     *
+     * @param isShareable whether later searches may use the document
+     */
+    public synchronized void measured(PendingWrite write, Document document, boolean isShareable) {
+        if (byKey.get(write.key()) == write) {
+            count(write, -1);
+            write.documentBytes = document.heapBytes();
+            count(write, 1);
+            write.document = isShareable && backlog.tryCache(write.documentBytes) ? document : null;
+            update();
+            isSearchWaiting |= isExact && !isSearchable;
+        }
+    }
+
+    /** Returns the reader with a reference that the caller must release, or null if the index is not exact. */
+    synchronized @Nullable DirectoryReader acquireReader() {
+        if (reader == null || !isExact) {
+            return null;
+        }
+        reader.incRef();
+        return reader;
+    }
+
+    // ---- for the indexer
+
+    /** Returns the oldest writes if it is time to index them. */
+    synchronized List<PendingWrite> due(boolean isUrgent) {
+        update();
+        boolean isDue = !byKey.isEmpty()
+                && (isUrgent
+                        || isWorthRefresh
+                        || clock.monotonicNanos() - byKey.values().iterator().next().nanos >= REFRESH_NANOS);
+        return isDue ? byKey.values().stream().limit(TURN_KEYS).toList() : List.of();
+    }
+
+    /** Returns the oldest new expiry times if it is time to write them. */
+    synchronized List<PendingExpiries.Change> dueExpiries() {
+        boolean needsHeap = heapUsage() >= 0.5 && expiries.heapBytes() >= keyBytes;
+        return expiries.due(
+                clock, needsHeap || reader == null ? 0 : EXPIRY_PERIOD_NANOS * (1 + reader.maxDoc() / 1_000_000));
+    }
+
+    /** Sets the average work of recent documents. */
+    void usualBytes(long bytes) {
+        usualBytes = bytes;
+    }
+
+    /** Makes a key pending that has not been written. */
+    synchronized void retry(String key) {
+        if (!byKey.containsKey(key) && !isOutdated) {
+            put(new PendingWrite(key, offset, clock.monotonicNanos(), usualBytes, false));
+            update();
+        }
+    }
+
+    /**
+     * Removes the keys that have been indexed, unless they were written again.
+     *
+     * @param next a reader that has them, whose reference passes to this object; null if it has not changed
+     */
+    void indexed(List<PendingWrite> writes, List<PendingExpiries.Change> times, @Nullable DirectoryReader next)
+            throws IOException {
         DirectoryReader previous;
         synchronized (this) {
-            for (Write write : writes) {
-                byKey.remove(write.key, write);
-                forget(write);
+            for (PendingWrite write : writes) {
+                if (byKey.remove(write.key(), write)) {
+                    count(write, -1);
+                }
             }
-            updateBehind();
+            expiries.indexed(times, clock.monotonicNanos());
             previous = next == null ? null : reader;
             reader = next == null ? reader : next;
+            update();
         }
         IOUtils.close(previous);
     }
 
-    /**
-     * Takes those of the oldest writes that are still pending out of the chain, so that they do not hold all later ones.
-     * They keep their place and their offset, and are due again in a second.
-     */
-    synchronized void postpone(List<Write> oldest) {
-        long passedBytes = oldest.get(oldest.size() - 1).chainBytes;
-        for (Write write : oldest) {
-            byKey.replace(write.key, write, new Write(write.key, write.startOffset, Stopwatch.nanos(), passedBytes));
+    /** Moves a write whose key is locked to the end, so that it does not delay the others. */
+    synchronized void postpone(PendingWrite write) {
+        if (byKey.remove(write.key(), write)) {
+            write.nanos = clock.monotonicNanos();
+            byKey.put(write.key(), write);
         }
-        updateBehind();
     }
 
-    /** Returns the current reader without a reference, which is safe only for the indexer. */
+    /** Returns the current reader without a reference, which is safe only for the indexer. It is null during a build. */
     synchronized @Nullable DirectoryReader reader() {
         return reader;
     }
 
-    /** Returns the current state, or null if there is no reader or the index is outdated. */
-    synchronized @Nullable Snapshot snapshot() {
-        if (reader == null || isOutdated) {
-            return null;
+    /** Extends the gap by a range of the WAL. */
+    synchronized void missed(long from, long to) {
+        if (from < to) {
+            gap = gap == null ? new Gap(from, to) : new Gap(Math.min(from, gap.from()), Math.max(to, gap.to()));
+            update();
+            backlog.wakeIndexer();
         }
-        reader.incRef();
-        return new Snapshot(reader, new ArrayList<>(byKey.values()), last);
     }
+
+    synchronized @Nullable Gap gap() {
+        return isOutdated ? null : gap;
+    }
+
+    /** Records that the keys of the gap have been indexed up to an offset. */
+    synchronized void caughtUp(long reached) {
+        gap = gap == null || reached >= gap.to() ? null : new Gap(reached, gap.to());
+        update();
+    }
+
+    /** Returns an offset such that the WAL after it names every key that is not indexed yet. */
+    long fromOffset() {
+        long from = offset; // first, because a commit adds its keys before it advances the offset
+        synchronized (this) {
+            for (PendingWrite write : byKey.values()) {
+                from = Math.min(from, write.startOffset);
+            }
+            return Math.min(Math.min(from, expiries.fromOffset()), gap == null ? from : gap.from());
+        }
+    }
+
+    // ---- state
 
     synchronized int size() {
         return byKey.size();
     }
 
-    /** Returns an offset such that the WAL after it names every pending key. */
-    long fromOffset() {
-        long reached = offset; // first, because a commit adds its keys before it advances the offset
-        synchronized (this) {
-            return byKey.isEmpty() ? reached : oldest().startOffset;
-        }
+    /** Returns for how long the backlog has been full with only brief interruptions, or 0. */
+    synchronized long behindMillis() {
+        long nanos = clock.monotonicNanos();
+        return isBehind || nanos - relievedNanos < RELIEF_NANOS
+                ? TimeUnit.NANOSECONDS.toMillis(nanos - behindNanos)
+                : 0;
+    }
+
+    /** Returns when searches last began to wait. */
+    long unsearchableNanos() {
+        return unsearchableNanos;
     }
 
     /** Stops tracking, because the keyspace has changed in a way that the keys do not describe. The index is reopened. */
     synchronized void outdate() {
         if (!isOutdated) {
-            outdatedNanos = Stopwatch.nanos();
+            unsearchableNanos = clock.monotonicNanos();
             isOutdated = true;
-            byKey.clear();
-            updateBehind();
+            clear();
+            update();
             backlog.wakeIndexer();
         }
     }
@@ -292,10 +466,6 @@ public final class PendingWrites {
     /** Returns whether writes are no longer tracked. A search that began earlier cannot tell what has changed. */
     public boolean isOutdated() {
         return isOutdated;
-    }
-
-    long outdatedNanos() {
-        return outdatedNanos;
     }
 
     /** Releases the reader. */

@@ -4,6 +4,7 @@ import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.KeyWalk;
+import io.cairn.server.search.lucene.CommitPoint;
 import io.cairn.server.search.schema.Schema;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the scanning thread.</i>
  */
-public final class PrefixScan implements KeySource {
+public final class PrefixScan {
     private static final int STEP_KEYS = 1024;
     private static final int STEP_BYTES = 1 << 20;
 
@@ -29,7 +30,17 @@ public final class PrefixScan implements KeySource {
         this.schema = schema;
     }
 
-    @Override
+    /** Continues a build after its last key. */
+    PrefixScan(Schema schema, CommitPoint.Build position) {
+        this(schema);
+        lastKey = ByteText.bytes(position.lastKey());
+        scanned = position.keys();
+        while (!position.lastKey().startsWith(ByteText.of(schema.prefixes().get(prefix)))) {
+            prefix++;
+        }
+    }
+
+    /** Returns some more keys, possibly none, or null at the end. The batch must be open. */
     public @Nullable List<String> next(CommandBatch batch) {
         if (prefix == schema.prefixes().size()) {
             return null;
@@ -63,11 +74,8 @@ public final class PrefixScan implements KeySource {
         return keys;
     }
 
-    @Override
-    public double progress() {
+    /** Returns the completed part, between 0 and 1. Any thread may call this. */
+    double progress() {
         return progress;
     }
-
-    @Override
-    public void close() {}
 }

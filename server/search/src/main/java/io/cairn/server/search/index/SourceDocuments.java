@@ -4,7 +4,6 @@ import io.cairn.engine.rows.LargeRows;
 import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Schema;
 import java.io.Closeable;
-import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -14,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The documents of a {@link KeySource}, in its order. The {@link Readers} read and analyze the next ones while the
+ * The documents of a {@link PrefixScan}, in its order. The {@link Readers} read and analyze the next ones while the
  * indexer writes. A document that was read ahead can be older than one that the indexer has since written for a pending
  * key, so such a key must be {@linkplain #supersede superseded}.
  *
@@ -39,7 +38,7 @@ final class SourceDocuments implements Closeable {
         }
     }
 
-    private final KeySource source;
+    private final PrefixScan source;
     private final Schema schema;
     private final PendingWrites pending;
     private final Readers readers;
@@ -47,7 +46,7 @@ final class SourceDocuments implements Closeable {
     private boolean hasAllKeys;
     private boolean isBlocked;
 
-    SourceDocuments(KeySource source, Schema schema, PendingWrites pending, Readers readers) {
+    SourceDocuments(PrefixScan source, Schema schema, PendingWrites pending, Readers readers) {
         this.source = source;
         this.schema = schema;
         this.pending = pending;
@@ -56,7 +55,7 @@ final class SourceDocuments implements Closeable {
 
     /** Returns some more documents, possibly none, or null at the end. */
     @Nullable
-    List<Document> next(DocumentReader reader) throws IOException {
+    List<Document> next(DocumentReader reader) {
         if (!hasAllKeys && chunks.size() < MIN_CHUNKS) {
             add(reader.next(source, pending));
         }
@@ -137,12 +136,11 @@ final class SourceDocuments implements Closeable {
     }
 
     @Override
-    public void close() throws IOException {
+    public void close() {
         for (Chunk chunk = chunks.poll(); chunk != null; chunk = chunks.poll()) {
             if (chunk.read != null) {
                 readers.release();
             }
         }
-        source.close();
     }
 }

@@ -1,6 +1,9 @@
 package io.cairn.server.search.lucene;
 
+import io.cairn.engine.entry.ByteText;
 import java.io.IOException;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import org.apache.lucene.index.IndexCommit;
 import org.jspecify.annotations.Nullable;
@@ -15,16 +18,29 @@ import org.jspecify.annotations.Nullable;
  * @param id a replication ID under which the WAL up to {@code to} is valid
  * @param layout a fingerprint of the namespaces of database 0, which FLUSHDB and SWAPDB change
  * @param wallMillis when the commit was made
+ * @param build how far the build had come, or null if the index is complete
  */
-public record CommitPoint(String generation, String id, long from, long to, long layout, long wallMillis) {
-    static final int FORMAT = 1;
+public record CommitPoint(
+        String generation,
+        String id,
+        long from,
+        long to,
+        long layout,
+        long wallMillis,
+        @Nullable Build build) {
+    /** The version that is written. Files of version 1 can be read and extended. */
+    public static final int FORMAT = 2;
+
+    /** The position of a build: it has indexed {@code keys} keys, up to and including {@code lastKey}. */
+    public record Build(long keys, String lastKey) {}
 
     private static final String ENTRY = "cairn";
 
     /** Parses the user data of a commit. Returns null if it has another format. */
     static @Nullable CommitPoint of(IndexCommit commit) throws IOException {
         String[] words = commit.getUserData().getOrDefault(ENTRY, "").split(" ", -1);
-        if (words.length != 7 || !words[0].equals(Integer.toString(FORMAT))) {
+        if ((words.length != 7 && words.length != 9)
+                || !List.of("1", Integer.toString(FORMAT)).contains(words[0])) {
             return null;
         }
         return new CommitPoint(
@@ -33,11 +49,21 @@ public record CommitPoint(String generation, String id, long from, long to, long
                 Long.parseLong(words[3]),
                 Long.parseLong(words[4]),
                 Long.parseLong(words[5]),
-                Long.parseLong(words[6]));
+                Long.parseLong(words[6]),
+                words.length == 7
+                        ? null
+                        : new Build(
+                                Long.parseLong(words[7]),
+                                ByteText.of(HexFormat.of().parseHex(words[8]))));
     }
 
     Map<String, String> userData() {
+        String position = build == null
+                ? ""
+                : " " + build.keys() + " " + HexFormat.of().formatHex(ByteText.bytes(build.lastKey()));
         return Map.of(
-                ENTRY, FORMAT + " " + generation + " " + id + " " + from + " " + to + " " + layout + " " + wallMillis);
+                ENTRY,
+                FORMAT + " " + generation + " " + id + " " + from + " " + to + " " + layout + " " + wallMillis
+                        + position);
     }
 }

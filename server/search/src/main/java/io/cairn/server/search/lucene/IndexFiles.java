@@ -1,6 +1,9 @@
 package io.cairn.server.search.lucene;
 
 import io.cairn.engine.entry.IndexSchema;
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Field;
 import io.cairn.server.search.schema.Schema;
@@ -9,6 +12,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +22,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.lucene.codecs.KnnVectorsFormat;
 import org.apache.lucene.codecs.lucene912.Lucene912Codec;
+import org.apache.lucene.document.NumericDocValuesField;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.IndexCommit;
 import org.apache.lucene.index.IndexDeletionPolicy;
@@ -39,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class IndexFiles implements Closeable {
+    private static final long HEAP_WAIT_MILLIS = 250;
     private static final long KEPT_MILLIS = TimeUnit.MINUTES.toMillis(2);
 
     private final Schema schema;
@@ -48,6 +54,7 @@ public final class IndexFiles implements Closeable {
     private final IndexWriter writer;
     private final @Nullable CommitPoint start;
     private final Layout.Streams streams = new Layout.Streams();
+    private final HeapAccount documentHeap = HeapBudget.PROCESS.open(HeapLimit.SEARCH_DOCUMENT);
     private volatile boolean isClosing;
 
     /** Makes the WAL durable for a commit. */
@@ -133,10 +140,24 @@ public final class IndexFiles implements Closeable {
     public void put(Document document, boolean isNew) throws IOException {
         Term id = isNew ? null : new Term(Layout.ID, Layout.id(document.key()));
         if (document.isIndexed() || document.failure() != null) {
-            writer.updateDocument(id, Layout.of(schema, document, streams));
+            try {
+                if (!documentHeap.awaitResize(document.indexingBytes(), HEAP_WAIT_MILLIS)) {
+                    documentHeap.resize(
+                            document.indexingBytes()); // the holders of the budget may be waiting for the indexer
+                }
+                writer.updateDocument(id, Layout.of(schema, document, streams));
+            } finally {
+                documentHeap.resize(0);
+            }
         } else if (id != null) {
             writer.deleteDocuments(id);
         }
+    }
+
+    /** Changes the {@link Expiry} of a key's document, if there is one. The largest long means never. */
+    public void putExpiry(String key, long expireAtMillis) throws IOException {
+        writer.updateDocValues(
+                new Term(Layout.ID, Layout.id(key)), new NumericDocValuesField(Layout.NEW_EXPIRY, expireAtMillis));
     }
 
     /** Returns a reader of all documents that the caller must close, or null if {@code previous} is still current. */
@@ -200,8 +221,13 @@ public final class IndexFiles implements Closeable {
 
     /** Returns the size of all files. */
     public long diskBytes() throws IOException {
+        return diskBytes(directory, List.of(directory.listAll()));
+    }
+
+    /** Returns the size of those of the files that still exist. */
+    public static long diskBytes(Directory directory, Collection<String> files) throws IOException {
         long bytes = 0;
-        for (String file : directory.listAll()) {
+        for (String file : files) {
             try {
                 bytes += directory.fileLength(file);
             } catch (NoSuchFileException | FileNotFoundException deleted) {
@@ -228,7 +254,7 @@ public final class IndexFiles implements Closeable {
             long keptFrom = isShort ? Long.MAX_VALUE : resources.clock().wallMillis() - KEPT_MILLIS;
             for (int i = 0; i < commits.size() - 1; i++) {
                 CommitPoint next = CommitPoint.of(commits.get(i + 1));
-                if (next == null || next.wallMillis() < keptFrom) {
+                if (next == null || next.build() != null || next.wallMillis() < keptFrom) {
                     commits.get(i).delete();
                 }
             }

@@ -7,6 +7,7 @@ import io.cairn.server.search.schema.Field;
 import io.cairn.server.search.schema.Schema;
 import io.cairn.server.search.schema.VectorSpace;
 import io.cairn.server.search.schema.Words;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -41,8 +42,12 @@ import org.jspecify.annotations.Nullable;
  *   id              term     0 and the key, or 1 and the SHA-256 of a long key
  *   key             bytes    the key
  *   expires         point    when the key expires
+ *   first-expiry    number   the same time; version 1 lacks it
+ *   new-expiry      number   replaces that time after an {@linkplain Expiry update in place}
  *   fields-expire   point    when the first field of the hash expires
  *   failed, reason  term, bytes   instead of the following, if the key could not be indexed
+ *   unaffordable    term     if it failed because the heap was too small
+ *   fingerprint     number   the start of the SHA-256 of the indexed values; version 1 lacks it
  *   length          number   the weighted number of words, as the bits of a float
  *   max-frequency   number   the weighted frequency of the most frequent word, likewise; version 1 lacks it
  *   missing         terms    the absent fields with INDEXMISSING
@@ -64,6 +69,11 @@ public final class Layout {
     public static final String LENGTH = "length";
     public static final String MAX_FREQUENCY = "max-frequency";
     public static final String MISSING = "missing";
+
+    static final String FIRST_EXPIRY = "first-expiry";
+    static final String NEW_EXPIRY = "new-expiry";
+    static final String UNAFFORDABLE = "unaffordable";
+    static final String FINGERPRINT = "fingerprint";
 
     private static final int MAX_PLAIN_KEY_BYTES = 512;
     private static final FieldType TAGS = termsType(IndexOptions.DOCS);
@@ -98,8 +108,19 @@ public final class Layout {
 
     /** Returns the SHA-256 of the bytes. */
     public static byte[] sha256(byte[] bytes) {
+        return sha256().digest(bytes);
+    }
+
+    /** Returns a hash of the indexed values of a document. */
+    static long fingerprint(Document document) {
+        MessageDigest digest = sha256();
+        document.addTo(digest);
+        return ByteBuffer.wrap(digest.digest()).getLong();
+    }
+
+    private static MessageDigest sha256() {
         try {
-            return MessageDigest.getInstance("SHA-256").digest(bytes);
+            return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every JDK has SHA-256", e);
         }
@@ -122,6 +143,7 @@ public final class Layout {
         fields.add(new BinaryDocValuesField(KEY, term(document.key())));
         if (document.expireAtMillis() < Long.MAX_VALUE) {
             fields.add(new LongPoint(EXPIRES, document.expireAtMillis()));
+            fields.add(new NumericDocValuesField(FIRST_EXPIRY, document.expireAtMillis()));
         }
         if (document.fieldsExpireAtMillis() < Long.MAX_VALUE) {
             fields.add(new LongPoint(FIELDS_EXPIRE, document.fieldsExpireAtMillis()));
@@ -130,8 +152,12 @@ public final class Layout {
         if (failure != null) {
             fields.add(exact(FAILED, term("")));
             fields.add(new BinaryDocValuesField(REASON, term(failure)));
+            if (document.isUnaffordable()) {
+                fields.add(exact(UNAFFORDABLE, term("")));
+            }
             return fields;
         }
+        fields.add(new NumericDocValuesField(FINGERPRINT, fingerprint(document)));
         for (Field field : schema.fields()) {
             if (document.has(field)) {
                 add(field, document, streams, fields);

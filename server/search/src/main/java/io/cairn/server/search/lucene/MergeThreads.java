@@ -1,8 +1,12 @@
 package io.cairn.server.search.lucene;
 
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
 import java.io.IOException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.lucene.index.ConcurrentMergeScheduler;
 import org.apache.lucene.index.MergePolicy;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +59,11 @@ final class MergeThreads extends ConcurrentMergeScheduler {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // the merge must still run, or the writer would wait for it forever
         }
-        try {
+        try (HeapAccount heap = HeapBudget.PROCESS.open(HeapLimit.SEARCH_GRAPH)) {
+            long bytes = hasPermit && merge instanceof Merges.GraphMerge graph ? graph.heapBytes : 0;
+            while (!heap.requestResize(bytes, true) && !merge.isAborted()) {
+                LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+            }
             super.doMerge(source, merge);
         } finally {
             if (hasPermit) {

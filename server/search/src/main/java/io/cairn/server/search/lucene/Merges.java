@@ -1,6 +1,7 @@
 package io.cairn.server.search.lucene;
 
 import io.cairn.engine.entry.IndexSchema;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.search.schema.Schema;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -37,8 +38,11 @@ final class Merges extends FilterMergePolicy {
 
     /** A merge whose result has graphs. */
     static final class GraphMerge extends MergePolicy.OneMerge {
-        GraphMerge(List<SegmentCommitInfo> segments) {
+        final long heapBytes;
+
+        GraphMerge(List<SegmentCommitInfo> segments, long heapBytes) {
             super(segments);
+            this.heapBytes = heapBytes;
         }
 
         @Override
@@ -50,6 +54,7 @@ final class Merges extends FilterMergePolicy {
 
     private final LongSupplier spareBytes;
     private final int maxGraphDocuments;
+    private final long nodeBytes;
     private List<SegmentCommitInfo> lastGraphMerge = List.of();
 
     Merges(Schema schema, Resources resources) {
@@ -61,7 +66,8 @@ final class Merges extends FilterMergePolicy {
                 .mapToInt(field -> VectorFormat.neighbours(field.space()))
                 .max()
                 .orElse(0);
-        long fitting = resources.heapBytes() / 5 / (NODE_BYTES + (long) NEIGHBOUR_BYTES * neighbours);
+        nodeBytes = NODE_BYTES + (long) NEIGHBOUR_BYTES * neighbours;
+        long fitting = HeapLimit.SEARCH_GRAPH.bytes(resources.heapBytes()) / nodeBytes;
         maxGraphDocuments =
                 neighbours == 0 || fitting < 2 * MIN_GRAPH_DOCUMENTS ? 0 : (int) Math.min(Integer.MAX_VALUE, fitting);
         LogByteSizeMergePolicy bySize = (LogByteSizeMergePolicy) in;
@@ -88,7 +94,10 @@ final class Merges extends FilterMergePolicy {
         if (maxGraphDocuments > 0 && !isBuilding) {
             lastGraphMerge = nextGraph(all, context);
             if (!lastGraphMerge.isEmpty()) {
-                merges.add(new GraphMerge(lastGraphMerge));
+                long nodes = lastGraphMerge.stream()
+                        .mapToLong(segment -> segment.info.maxDoc())
+                        .sum();
+                merges.add(new GraphMerge(lastGraphMerge, nodeBytes * Math.min(nodes, maxGraphDocuments)));
             }
         }
         SegmentInfos flat = new SegmentInfos(infos.getIndexCreatedVersionMajor());

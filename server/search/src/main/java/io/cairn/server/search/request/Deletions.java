@@ -81,7 +81,8 @@ final class Deletions {
         batch.commit();
         batch.begin();
         progress.keys = keys.subList(done, keys.size());
-        throw new WouldBlockException((Need.Until) () -> true);
+        throw new WouldBlockException(
+                (Need.Until) () -> !batch.context().indexes().isBehindOnDeletions());
     }
 
     private static void delete(Call call, Schema schema, String key) {

@@ -76,10 +76,14 @@ final class IndexInfo {
         cursorStatistics = new Reply.Pairs(fields);
     }
 
-    /** Describes an index that is ready. */
-    Reply of(View view) throws IOException {
+    /** Describes an index that is ready, or whose predecessor is. */
+    Reply of(View view, boolean isOfPredecessor) throws IOException {
         long documents = new Hits(view, Query.ALL, false, bytes -> {}).countRest();
-        return of(new Counts(documents, view.size(), Contents.withoutGraph(view), Contents.failures(view)), 1, false);
+        double progress = isOfPredecessor && index != null ? Math.min(index.progress(), 0.99) : 1;
+        return of(
+                new Counts(documents, view.size(), Contents.withoutGraph(view), Contents.failures(view)),
+                progress,
+                isOfPredecessor);
     }
 
     /** Describes an index that is being built, has failed or is not supported. */

@@ -26,6 +26,7 @@ import io.cairn.server.search.view.Heap;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
@@ -65,7 +66,14 @@ public final class Queries implements SearchEngine, AutoCloseable {
 
     @Override
     public Reply search(Call call, IndexDefinition index) {
-        Views views = new Views(call, indexes, index);
+        return answer(call, index, views -> search(call, views));
+    }
+
+    private Reply answer(Call call, IndexDefinition index, Function<Views, Reply> query) {
+        return new Views(call, indexes, index).answer(timeoutMillis.getAsLong(), query);
+    }
+
+    private Reply search(Call call, Views views) {
         SearchRequest request = new SearchRequest(views.schema(), call.args(), options(call, views));
         return query(views, request.options, (view, keys) -> new Search(request, view, keys).run());
     }
@@ -97,7 +105,10 @@ public final class Queries implements SearchEngine, AutoCloseable {
 
     @Override
     public Reply aggregate(Call call, IndexDefinition index) {
-        Views views = new Views(call, indexes, index);
+        return answer(call, index, views -> aggregate(call, index, views));
+    }
+
+    private Reply aggregate(Call call, IndexDefinition index, Views views) {
         Plan plan = new Plan(views.schema(), call.args(), options(call, views));
         return query(views, plan.options(), (view, keys) -> {
             if (plan.hasCursor()) {
@@ -196,20 +207,29 @@ public final class Queries implements SearchEngine, AutoCloseable {
 
     @Override
     public Reply info(Call call, IndexDefinition index) {
-        Views views = new Views(call, indexes, index);
+        return answer(call, index, views -> info(call, index, views));
+    }
+
+    private Reply info(Call call, IndexDefinition index, Views views) {
         Index known = views.index();
         IndexInfo info = new IndexInfo(index, known, call.isResp3(), cursors.count(index), cursors.count());
         if (known != null && known.state() == Index.State.UNSUPPORTED) {
             return info.ofUnready();
         }
-        long waitMillis = call.batch().whole().keys(0) <= FEW_KEYS ? timeoutMillis.getAsLong() : INFO_WAIT_MILLIS;
-        Reply reply = views.run(waitMillis, timeoutMillis.getAsLong(), (view, keys) -> info.of(view));
+        boolean isBrief =
+                call.batch().whole().keys(0) <= FEW_KEYS || (known != null && known.state() == Index.State.READY);
+        long waitMillis = isBrief ? timeoutMillis.getAsLong() : INFO_WAIT_MILLIS;
+        Reply reply = views.run(
+                waitMillis, timeoutMillis.getAsLong(), (view, keys) -> info.of(view, views.isOfPredecessor()));
         return reply == null ? info.ofUnready() : reply;
     }
 
     @Override
     public Reply tagValues(Call call, IndexDefinition index) {
-        Views views = new Views(call, indexes, index);
+        return answer(call, index, views -> tagValues(call, views));
+    }
+
+    private Reply tagValues(Call call, Views views) {
         Field field = views.schema().field(ByteText.of(call.arg(2)));
         if (field == null || field.kind() != IndexSchema.Kind.TAG) {
             throw new CommandException(field == null ? "No such field" : "Not a tag field");

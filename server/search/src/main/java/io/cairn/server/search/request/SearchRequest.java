@@ -58,7 +58,7 @@ final class SearchRequest {
         if (excerpts.areRequested() && options.isMultiValue()) {
             throw SearchErrors.unsupported("HIGHLIGHT or SUMMARIZE on JSON from dialect 3 on");
         }
-        if (sortBy != null && sortBy.field() == null && !query.isDistance(sortBy.name())) {
+        if (sortBy != null && schema.field(sortBy.name()) == null && !query.isDistance(sortBy.name())) {
             throw SearchErrors.unknownProperty(sortBy.name());
         }
         if (sortBy != null && sortBy.field() != null && sortBy.field().kind() == Kind.VECTOR) {

@@ -22,6 +22,7 @@ import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,11 +32,15 @@ import org.jspecify.annotations.Nullable;
  * locks of those keys, and at last with the locks of all keys.
  *
  * <p>A query waits for an index that is not ready, without a thread or a lock. A transaction that has itself created
- * the index or swapped the database cannot wait for that, and reads all keys instead.
+ * the index or swapped the database cannot wait for that, and reads all keys instead. While the index has a
+ * predecessor, that answers the queries that name no added field.
  */
 final class Views {
     private static final int ATTEMPTS_WITHOUT_LOCKS = 2;
     private static final int ATTEMPTS_WITH_SOME_LOCKS = 2;
+
+    /** With no more keys than this, a query waits for an altered index, so that FT.ALTER seems to take effect at once. */
+    private static final int FEW_KEYS = 1000;
 
     /** The work of a command. It may be called again with another view. */
     interface Work {
@@ -50,12 +55,41 @@ final class Views {
     private final Call call;
     private final @Nullable Index index;
     private final IndexDefinition definition;
-    private @Nullable Schema uncommitted;
+    private @Nullable Index source; // the index or its predecessor
+    private @Nullable Schema schema;
 
     Views(Call call, Indexes indexes, IndexDefinition definition) {
         this.call = call;
         this.definition = definition;
         this.index = indexes.find(definition);
+        this.source = index;
+    }
+
+    /**
+     * Parses and answers a query, from the predecessor of the index if that is necessary and possible.
+     *
+     * @param waitMillis see {@link #require}
+     */
+    Reply answer(long waitMillis, Function<Views, Reply> query) {
+        Index former = index == null ? null : index.predecessor();
+        if (index == null || former == null || call.batch().whole().isChanged()) {
+            return query.apply(this);
+        }
+        if (call.batch().whole().keys(0) <= FEW_KEYS) {
+            if (!canWait()) {
+                return query.apply(this);
+            }
+            await(index, waitMillis);
+        }
+        source = former;
+        schema = former.schema().before(index.schema());
+        try {
+            return query.apply(this);
+        } catch (Schema.AddedFieldException needsSuccessor) {
+            source = index;
+            schema = null;
+            return query.apply(this);
+        }
     }
 
     /** Returns the index, or null if the current transaction has created or altered it. */
@@ -64,15 +98,17 @@ final class Views {
         return index;
     }
 
+    /** Returns whether the views are those of the predecessor. */
+    boolean isOfPredecessor() {
+        return source != index;
+    }
+
     /** Returns the schema, or throws the error reply if the definition is not supported. */
     Schema schema() {
-        if (index != null) {
-            return index.schema();
+        if (schema == null) {
+            schema = index == null ? new Schema(definition) : index.schema();
         }
-        if (uncommitted == null) {
-            uncommitted = new Schema(definition);
-        }
-        return uncommitted;
+        return schema;
     }
 
     /**
@@ -83,7 +119,7 @@ final class Views {
     Reply require(long waitMillis, long timeoutMillis, Work work) {
         Reply reply = run(waitMillis, timeoutMillis, work);
         if (reply == null) {
-            throw Objects.requireNonNull(index).unavailable();
+            throw Objects.requireNonNull(source).unavailable();
         }
         return reply;
     }
@@ -119,26 +155,37 @@ final class Views {
 
     private @Nullable View open(KeyReader keys, long waitMillis) throws IOException {
         CommandBatch batch = call.batch();
-        Index known = index;
+        Index known = source;
         if (known == null || batch.whole().isChanged()) {
             batch.needs().requireExclusive();
             return View.scan(keys);
         }
-        View view = View.open(keys, known);
+        View view = View.open(keys, known, canWait());
         if (view != null) {
             return view;
         }
-        if (batch.isExclusive()
-                && batch.needs().givenBytes() >= batch.settings().maxHeapBytes()) {
-            return View.scan(keys); // The transaction may have had effects that must not be repeated.
+        if (!canWait()) {
+            return View.scan(keys);
         }
-        BooleanSupplier isHopeless =
-                () -> known.problem() != null || (waitMillis > 0 && known.unreadyMillis() >= waitMillis);
-        if (known.state() == Index.State.READY || known.isDropped() || !isHopeless.getAsBoolean()) {
-            throw new WouldBlockException((Need.Until)
-                    () -> known.state() == Index.State.READY || known.isDropped() || isHopeless.getAsBoolean());
-        }
+        await(known, waitMillis);
         return null;
+    }
+
+    /** A transaction cannot wait if it may have had effects that must not be repeated. */
+    private boolean canWait() {
+        CommandBatch batch = call.batch();
+        return !batch.isExclusive()
+                || batch.needs().givenBytes() < batch.settings().maxHeapBytes();
+    }
+
+    /** Has the command retried when an index is searchable. It returns only if the index has failed or the time is up. */
+    private static void await(Index awaited, long waitMillis) {
+        BooleanSupplier isHopeless =
+                () -> awaited.problem() != null || (waitMillis > 0 && awaited.unreadyMillis() >= waitMillis);
+        if (!isHopeless.getAsBoolean() || awaited.isSearchable() || awaited.isDropped()) {
+            throw new WouldBlockException(
+                    (Need.Until) () -> awaited.isSearchable() || awaited.isDropped() || isHopeless.getAsBoolean());
+        }
     }
 
     /** Runs work, and has the files verified if it fails unexpectedly, because corrupt bytes can cause any exception. */
@@ -157,8 +204,8 @@ final class Views {
     }
 
     private void suspect() {
-        if (index != null) {
-            index.suspect();
+        if (source != null) {
+            source.suspect();
         }
     }
 }

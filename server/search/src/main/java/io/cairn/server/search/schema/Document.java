@@ -1,10 +1,15 @@
 package io.cairn.server.search.schema;
 
+import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.IndexSchema.Kind;
 import io.cairn.engine.keyspace.MetaRow;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +19,11 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Immutable.</i>
  */
 public final class Document {
+    /** Indexing a text of short, distinct words takes this many times its size. */
+    static final int INDEXING_FACTOR = 32;
+
+    static final String UNAFFORDABLE = "The indexed values exceed what the heap of this node can index";
+
     private static final int OVERHEAD_BYTES = 200;
 
     /** A text, its words and their positions. */
@@ -27,6 +37,7 @@ public final class Document {
     private final long expireAtMillis;
     private final long fieldsExpireAtMillis;
     private final long heapBytes;
+    private final long valueBytes;
 
     /**
      * @param row the key's meta row, or null if it does not exist or has another type
@@ -46,7 +57,13 @@ public final class Document {
         this.failure = failure;
         this.expireAtMillis = row == null ? Long.MAX_VALUE : orNever(MetaRow.expireAtMillis(row));
         this.fieldsExpireAtMillis = row == null ? Long.MAX_VALUE : orNever(MetaRow.fieldsExpireAtMillis(row));
-        this.heapBytes = (long) OVERHEAD_BYTES * (1 + words.length) + key.length() + TEXT_FACTOR * valueBytes;
+        this.valueBytes = valueBytes;
+        this.heapBytes = heapBytes(words.length, valueBytes) + key.length();
+    }
+
+    /** Estimates the heap of an analyzed document with that many fields and bytes of values. */
+    public static long heapBytes(int fields, long valueBytes) {
+        return (long) OVERHEAD_BYTES * (1 + fields) + TEXT_FACTOR * valueBytes;
     }
 
     private static long orNever(long millis) {
@@ -66,6 +83,43 @@ public final class Document {
     /** Returns why the key could not be indexed, or null. */
     public @Nullable String failure() {
         return failure;
+    }
+
+    /** Returns whether the key has failed only because the heap of this node is too small for it. */
+    public boolean isUnaffordable() {
+        return UNAFFORDABLE.equals(failure);
+    }
+
+    /** Returns the most heap that indexing the document can take. */
+    public long indexingBytes() {
+        return INDEXING_FACTOR * valueBytes;
+    }
+
+    /** Adds everything that is indexed to a digest, except for the name of the key and its expiry time. */
+    public void addTo(MessageDigest digest) {
+        ByteBuffer word = ByteBuffer.allocate(Long.BYTES);
+        LongConsumer add = number -> digest.update(word.putLong(0, number).array());
+        add.accept(fieldsExpireAtMillis);
+        for (Field field : schema.fields()) {
+            List<Object> all = values(field);
+            add.accept(has(field) ? all.size() : -1);
+            for (Object value : all) {
+                if (value instanceof String text) {
+                    add.accept(text.length());
+                    digest.update(ByteText.bytes(text));
+                } else if (value instanceof float[] vector) {
+                    ByteBuffer bytes =
+                            ByteBuffer.allocate(Float.BYTES * vector.length).order(ByteOrder.LITTLE_ENDIAN);
+                    bytes.asFloatBuffer().put(vector);
+                    digest.update(bytes);
+                } else if (value instanceof Place place) {
+                    add.accept(Double.doubleToLongBits(place.longitude()));
+                    add.accept(Double.doubleToLongBits(place.latitude()));
+                } else {
+                    add.accept(Double.doubleToLongBits((Double) value));
+                }
+            }
+        }
     }
 
     /** Returns when the key expires, or the largest long. */

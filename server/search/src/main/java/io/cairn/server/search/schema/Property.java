@@ -37,7 +37,7 @@ public record Property(
 
     /** Resolves a name in a request. */
     public static Property of(Schema schema, String source, String name) {
-        Field field = schema.field(source);
+        Field field = schema.loadedField(source);
         if (field != null) {
             return new Property(name, field.identifier(), field.path(), field);
         }

@@ -27,9 +27,19 @@ public final class Schema {
     private static final List<String> UNSUPPORTED =
             List.of("FILTER", "LANGUAGE_FIELD", "SCORE_FIELD", "PAYLOAD_FIELD", "TEMPORARY", IndexDefinition.SYNONYMS);
 
+    /** A query names a field that FT.ALTER has added to this schema, so only the altered index can answer it. */
+    public static final class AddedFieldException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        private AddedFieldException(String name) {
+            super(name, null, false, false);
+        }
+    }
+
     private final IndexSchema declared;
     private final List<byte[]> prefixes;
-    private final Map<String, Field> byName = new LinkedHashMap<>();
+    private final Map<String, Field> byName;
+    private final Map<String, Field> alteredByName;
     private final List<Field> fields;
     private final List<Field> textFields;
     private final Analyzer analyzer;
@@ -41,6 +51,8 @@ public final class Schema {
      * @throws CommandException with the reason why it cannot be indexed
      */
     public Schema(IndexDefinition definition) {
+        byName = new LinkedHashMap<>();
+        alteredByName = Map.of();
         try {
             declared = IndexSchema.parse(definition.arguments());
         } catch (IllegalArgumentException e) {
@@ -76,6 +88,22 @@ public final class Schema {
                 new Analyzer(language, stopWords.stream().map(Analyzer::lower).collect(Collectors.toUnmodifiableSet()));
         new Stemmer(language); // refuses an unknown language
         prefixes = disjoint(declared.prefixes());
+    }
+
+    private Schema(Schema former, Schema altered) {
+        declared = former.declared;
+        prefixes = former.prefixes;
+        byName = former.byName;
+        alteredByName = altered.byName;
+        fields = former.fields;
+        textFields = former.textFields;
+        analyzer = former.analyzer;
+        score = former.score;
+    }
+
+    /** Returns a schema with the same fields that knows which ones an altered schema adds. */
+    public Schema before(Schema altered) {
+        return new Schema(this, altered);
     }
 
     private static List<byte[]> disjoint(List<String> all) {
@@ -128,9 +156,24 @@ public final class Schema {
         return textFields;
     }
 
-    /** Returns the field of that name, or null. */
+    /**
+     * Returns the field of that name, or null.
+     *
+     * @throws AddedFieldException if only the {@linkplain #before altered schema} has it
+     */
     public @Nullable Field field(String name) {
-        return byName.get(name);
+        Field field = byName.get(name);
+        if (field == null && alteredByName.containsKey(name)) {
+            throw new AddedFieldException(name);
+        }
+        return field;
+    }
+
+    /** Like {@link #field}, for a value that is read from the key. That needs no altered schema unless it has an alias. */
+    @Nullable
+    Field loadedField(String name) {
+        Field altered = alteredByName.get(name);
+        return altered != null && altered.identifier().equals(name) ? byName.get(name) : field(name);
     }
 
     /** Returns the analyzer of texts. */

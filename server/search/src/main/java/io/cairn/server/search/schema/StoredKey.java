@@ -6,7 +6,6 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.rows.LargeRows;
-import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.engine.types.element.Element;
 import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.hash.Hashes;
@@ -14,6 +13,7 @@ import io.cairn.engine.types.json.Items;
 import io.cairn.engine.types.json.JsonText;
 import io.cairn.engine.types.json.JsonValue;
 import io.cairn.engine.types.json.TextBuffer;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.json.JsonSelector;
@@ -34,8 +34,11 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class StoredKey {
-    /** The most bytes that the indexed values of one key may have. Indexing a text can take many times its size. */
-    private static final long MAX_INDEXED_BYTES = Math.min(2 << 20, MemoryBudget.spareHeapBytes() / 64);
+    /** The most bytes that the indexed values of one key may have. */
+    private static final long MAX_INDEXED_BYTES = 2 << 20;
+
+    /** The most bytes that the heap of this node can index. Health reports the keys between the two limits. */
+    private static final long AFFORDABLE_BYTES = HeapLimit.SEARCH_DOCUMENT.bytes() / Document.INDEXING_FACTOR;
 
     /** What a JSON value counts beyond its text, because each becomes several objects. */
     private static final int JSON_VALUE_BYTES = 32;
@@ -132,6 +135,9 @@ public final class StoredKey {
     private static void requireIndexable(long bytes) {
         if (bytes > MAX_INDEXED_BYTES) {
             throw new InvalidValueException("The indexed values exceed " + MAX_INDEXED_BYTES + " bytes");
+        }
+        if (bytes > AFFORDABLE_BYTES) {
+            throw new InvalidValueException(Document.UNAFFORDABLE);
         }
     }
 

@@ -2,6 +2,7 @@ package io.cairn.server.search.view;
 
 import io.cairn.server.search.index.Index;
 import io.cairn.server.search.index.PendingWrites;
+import io.cairn.server.search.index.WriteChain;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
@@ -15,7 +16,7 @@ final class LaterWrites {
     private final PendingWrites pending;
     private final Set<String> keys = new HashSet<>();
     private final BitSet hashes = new BitSet();
-    private PendingWrites.Write last;
+    private WriteChain last;
 
     LaterWrites(Index.Reading reading) {
         pending = reading.pending();
@@ -24,7 +25,7 @@ final class LaterWrites {
 
     /** Takes note of the new writes, which can then be garbage-collected. */
     void follow() {
-        for (PendingWrites.Write next = last.next(); next != null; next = last.next()) {
+        for (WriteChain next = last.next(); next != null; next = last.next()) {
             if (keys.size() < MAX_EXACT_KEYS) {
                 keys.add(next.key());
             } else {

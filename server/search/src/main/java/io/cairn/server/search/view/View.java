@@ -5,8 +5,10 @@ import io.cairn.engine.entry.IndexSchema;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.search.index.Index;
+import io.cairn.server.search.index.PendingWrite;
 import io.cairn.server.search.index.PendingWrites;
 import io.cairn.server.search.index.PrefixScan;
+import io.cairn.server.search.lucene.Expiry;
 import io.cairn.server.search.lucene.Layout;
 import io.cairn.server.search.query.Target;
 import io.cairn.server.search.schema.Document;
@@ -21,10 +23,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import org.apache.lucene.document.LongPoint;
 import org.apache.lucene.index.IndexReader;
 import org.apache.lucene.index.MultiReader;
-import org.apache.lucene.index.PointValues;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,13 +61,14 @@ public final class View implements AutoCloseable {
     }
 
     /**
-     * Opens a view of an index, or returns null if that is not ready.
+     * Opens a view of an index, or returns null if that is not ready or its backlog is too large.
      *
+     * @param canWait false to accept any backlog
      * @throws ConflictException if a recent key was written again while it was read
      */
-    public static @Nullable View open(KeyReader keys, Index index) throws IOException {
+    public static @Nullable View open(KeyReader keys, Index index, boolean canWait) throws IOException {
         List<byte[]> modified = keys.call().batch().whole().modifiedKeys(0);
-        Index.Reading reading = index.read();
+        Index.Reading reading = index.read(keys.call().batch().nowMillis(), canWait);
         if (reading == null) {
             return null;
         }
@@ -76,13 +77,17 @@ public final class View implements AutoCloseable {
             LaterWrites later = new LaterWrites(reading);
             view.laterWrites = later;
             view.deadline.onCheck(later::follow);
-            view.readRecent(keys, reading.snapshot().writes(), modified, later);
+            boolean isRead = view.readRecent(keys, reading, modified, canWait);
             keys.release();
-            return view;
+            if (isRead) {
+                return view;
+            }
         } catch (IOException | RuntimeException | Error e) {
             view.close();
             throw e;
         }
+        view.close();
+        return null;
     }
 
     /** Opens a view by reading all keys, for an exclusive batch, during which no index can be built. */
@@ -105,7 +110,8 @@ public final class View implements AutoCloseable {
         return document;
     }
 
-    private void readRecent(KeyReader keys, List<PendingWrites.Write> writes, List<byte[]> modified, LaterWrites later)
+    /** Returns false if the pending documents turn out to be too large. */
+    private boolean readRecent(KeyReader keys, Index.Reading reading, List<byte[]> modified, boolean canWait)
             throws IOException {
         Set<String> own = new LinkedHashSet<>();
         modified.stream().filter(schema::covers).forEach(key -> own.add(ByteText.of(key)));
@@ -113,21 +119,25 @@ public final class View implements AutoCloseable {
         boolean isShareable = nowMillis == keys.call().batch().nowMillis();
         List<String> conflicts = new ArrayList<>();
         Set<Integer> docs = new HashSet<>();
-        for (PendingWrites.Write write : writes) {
+        PendingWrites pending = reading.pending();
+        long pendingBytes = 0;
+        for (PendingWrite write : reading.snapshot().writes()) {
             if (own.contains(write.key())) {
                 continue;
             }
             Document known = write.document(nowMillis);
-            if (known != null) {
-                recent.add(known);
-            } else {
-                Document document = addRecent(keys, write.key(), heap);
-                if (mayHaveChanged(write.key(), keys)) {
-                    conflicts.add(write.key());
-                } else if (isShareable && !later.isUnknown()) {
-                    write.document(document);
-                }
+            Document document = known == null ? keys.read(write.key(), StoredKey::document) : known;
+            if (known == null && mayHaveChanged(write.key(), keys)) {
+                conflicts.add(write.key());
+            } else if (known == null) {
+                pending.measured(write, document, isShareable);
             }
+            pendingBytes += document.heapBytes();
+            if (canWait && pendingBytes > pending.maxSearchBytes()) {
+                return false;
+            }
+            heap.add(known == null ? document.heapBytes() : 0);
+            recent.add(document);
             docs.add(write.doc(reader, segments::find));
         }
         for (String key : own) {
@@ -147,6 +157,7 @@ public final class View implements AutoCloseable {
                 .filter(doc -> doc >= 0)
                 .sorted()
                 .toArray();
+        return true;
     }
 
     private List<Integer> withExpiredFields(Heap heap) throws IOException {
@@ -164,10 +175,7 @@ public final class View implements AutoCloseable {
 
     /** Returns the query for the documents whose deadline in a field has passed, or null if there are none. */
     org.apache.lucene.search.@Nullable Query due(String field) throws IOException {
-        byte[] earliest = PointValues.getMinPackedValue(reader, field);
-        return earliest == null || LongPoint.decodeDimension(earliest, 0) > nowMillis
-                ? null
-                : LongPoint.newRangeQuery(field, Long.MIN_VALUE, nowMillis);
+        return Expiry.due(reader, field, nowMillis);
     }
 
     private boolean mayHaveChanged(String key, KeyReader keys) {

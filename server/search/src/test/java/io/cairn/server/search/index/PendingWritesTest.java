@@ -2,73 +2,125 @@ package io.cairn.server.search.index;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.IndexDefinition;
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Encoding;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.event.KeyChange;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.platform.files.FsDirectory;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.time.Clock;
 import io.cairn.server.search.schema.Schema;
+import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
+import io.cairn.wal.WalOptions;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the bounds of the backlog, and the offset from which an index needs the WAL. */
 final class PendingWritesTest {
-    private static final long HEAP_BYTES = 16 << 20;
+    private static final Schema SCHEMA =
+            new Schema(new IndexDefinition("docs", List.of("PREFIX", "1", "doc:", "SCHEMA", "f", "TAG"), List.of()));
 
-    private final Backlog backlog = new Backlog(HEAP_BYTES, () -> 1, () -> {});
-    private final PendingWrites pending = new PendingWrites(
-            new Keyspace(
-                    new MemoryRowStore(), null, AppliedState.empty(WalIdentity.of("a".repeat(40)), 1, false, 0, -1)),
-            new Schema(new IndexDefinition("docs", List.of("PREFIX", "1", "doc:", "SCHEMA", "f", "TAG"), List.of())),
-            backlog);
+    private final HeapBudget budget = new HeapBudget(32 << 20);
+    private final Backlog backlog = new Backlog(budget, Clock.SYSTEM, () -> 1, () -> {});
+    private PendingWrites pending = pending(null);
     private long offset;
 
-    private void commit(String key) {
-        pending.committing(List.of(ByteText.bytes(key)), false, ++offset);
+    private PendingWrites pending(Wal wal) {
+        AppliedState state = AppliedState.empty(WalIdentity.of("a".repeat(40)), 1, false, 0, -1);
+        return new PendingWrites(new Keyspace(new MemoryRowStore(), wal, state), SCHEMA, backlog, 0);
     }
 
-    @Test
-    void writersWaitUntilTheKeysAreIndexed() throws IOException {
-        while (!backlog.isBehind()) {
-            commit("doc:" + offset);
-        }
-        assertTrue(pending.size() <= 2048);
-        pending.indexed(pending.due(false), null);
-        assertFalse(backlog.isBehind());
-    }
-
-    @Test
-    void aHotKeyCountsWhileAnOlderWriteHoldsItsWrites() throws IOException {
-        for (int i = 0; i < 100_000; i++) {
-            commit("doc:hot");
-        }
-        assertFalse(backlog.isBehind());
-        commit("doc:cold");
-        for (int i = 0; i < 100_000 && !backlog.isBehind(); i++) {
-            commit("doc:hot");
-        }
-        assertTrue(backlog.isBehind());
-        pending.indexed(pending.due(false), null);
-        assertEquals(0, pending.size());
-        assertFalse(backlog.isBehind());
-    }
-
-    @Test
-    void aCommitThatIsTooLargeReopensTheIndexAndReleasesTheWriters() {
-        pending.committing(
-                IntStream.range(0, 50_000)
-                        .mapToObj(i -> ByteText.bytes("doc:" + i))
-                        .toList(),
+    private static KeyChange created(String key, int bytes) {
+        return new KeyChange(
+                ByteText.bytes(key),
+                null,
+                MetaRow.allocate(ValueType.HASH, Encoding.LISTPACK, false, MetaRow.NO_EXPIRY, bytes),
                 false,
-                1);
+                null);
+    }
+
+    private void commit(String key) {
+        commit(List.of(created(key, 1)));
+    }
+
+    private void commit(List<KeyChange> changes) {
+        pending.committing(changes, false, ++offset);
+    }
+
+    private void commitTooManyKeys() {
+        commit(IntStream.range(0, 20_000).mapToObj(i -> created("doc:" + i, 1)).toList());
+    }
+
+    private boolean isBehind() {
+        return backlog.indexesBehind.get() > 0;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1, 2048", "1, 100000, 3", "60000, 1, 18"})
+    void isBoundedByItsKeysTheirValuesAndTheirNames(int nameBytes, int valueBytes, int keys) throws IOException {
+        while (!isBehind()) {
+            commit(List.of(created("doc:" + "k".repeat(nameBytes) + offset, valueBytes)));
+        }
+        assertEquals(keys, pending.size());
+        assertThrows(WouldBlockException.class, () -> pending.admit(created("doc:new", 1)));
+        pending.admit(created("other", 1));
+        assertEquals(0, backlog.indexesBehindOnDeletions.get());
+        pending.indexed(pending.due(false), List.of(), null);
+        assertFalse(isBehind());
+        pending.close();
+        assertEquals(0, budget.reservedBytes());
+    }
+
+    @Test
+    void aHotKeyCountsOnce() {
+        commit("doc:cold");
+        for (int i = 0; i < 20_000; i++) {
+            commit("doc:hot");
+        }
+        assertFalse(isBehind());
+    }
+
+    @Test
+    void tooManyKeysBecomeAGapAndReleaseTheWriters(@TempDir Path directory) throws IOException {
+        try (Wal wal = Wal.open(FsDirectory.open(directory), WalOptions.defaults(), () -> 1, 0, () -> "a".repeat(40))) {
+            pending = pending(wal);
+            commit("other");
+            commit("doc:first");
+            commitTooManyKeys();
+            assertEquals(new PendingWrites.Gap(1, 3), pending.gap());
+            assertEquals(0, pending.size());
+            assertFalse(isBehind());
+            commitTooManyKeys();
+            pending.caughtUp(3);
+            assertEquals(3, pending.fromOffset());
+            pending.caughtUp(4);
+            assertNull(pending.gap());
+        }
+    }
+
+    @Test
+    void tooManyKeysNeedARebuildWithoutAWal() {
+
+        commitTooManyKeys();
         assertTrue(pending.isOutdated());
-        assertEquals(0, pending.size());
-        assertFalse(backlog.isBehind());
+        assertFalse(isBehind());
     }
 
     @Test
@@ -78,9 +130,9 @@ final class PendingWritesTest {
         commit("doc:a");
         commit("doc:b");
         assertEquals(1, pending.fromOffset());
-        List<PendingWrites.Write> read = pending.due(true);
+        List<PendingWrite> read = pending.due(true);
         commit("doc:a");
-        pending.indexed(read, null);
+        pending.indexed(read, List.of(), null);
         assertEquals(1, pending.size());
         assertEquals(3, pending.fromOffset());
     }

@@ -1,0 +1,107 @@
+package io.cairn.server.search.lucene;
+
+import io.cairn.server.search.schema.Document;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.lucene.index.BinaryDocValues;
+import org.apache.lucene.index.DocValues;
+import org.apache.lucene.index.IndexReader;
+import org.apache.lucene.index.LeafReader;
+import org.apache.lucene.index.LeafReaderContext;
+import org.apache.lucene.index.NumericDocValues;
+import org.apache.lucene.index.PostingsEnum;
+import org.apache.lucene.index.Term;
+import org.apache.lucene.index.TermsEnum;
+import org.apache.lucene.search.DocIdSetIterator;
+import org.apache.lucene.util.Bits;
+import org.apache.lucene.util.BytesRef;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares documents with those of a reader, so that the indexer writes only what has changed.
+ *
+ * <p><i>Confined to the indexer thread.</i>
+ */
+public final class StoredDocuments {
+    /** How a document differs from the stored one. */
+    public enum Difference {
+        NONE,
+        EXPIRY,
+        VALUES,
+        NOT_STORED
+    }
+
+    private final List<LeafReaderContext> leaves;
+    private final @Nullable TermsEnum[] ids;
+    private @Nullable PostingsEnum reused;
+
+    /** The reader must stay open. */
+    public StoredDocuments(IndexReader reader) {
+        leaves = reader.leaves();
+        ids = new TermsEnum[leaves.size()];
+    }
+
+    /** Compares a document with the stored one of its key. */
+    public Difference compare(Document document) throws IOException {
+        BytesRef id = Layout.id(document.key());
+        for (int i = leaves.size() - 1; i >= 0; i--) {
+            LeafReader segment = leaves.get(i).reader();
+            TermsEnum terms = ids[i] == null ? segment.terms(Layout.ID).iterator() : ids[i];
+            ids[i] = terms;
+            if (terms.seekExact(id)) {
+                reused = terms.postings(reused, PostingsEnum.NONE);
+                int doc = nextLive(segment, reused);
+                if (doc != DocIdSetIterator.NO_MORE_DOCS) {
+                    return compare(document, segment, doc);
+                }
+            }
+        }
+        return Difference.NOT_STORED;
+    }
+
+    private static Difference compare(Document document, LeafReader segment, int doc) throws IOException {
+        NumericDocValues fingerprints = DocValues.getNumeric(segment, Layout.FINGERPRINT);
+        if (!document.isIndexed()
+                || !fingerprints.advanceExact(doc)
+                || fingerprints.longValue() != Layout.fingerprint(document)) {
+            return Difference.VALUES;
+        }
+        return expireAtMillis(segment, doc) == document.expireAtMillis() ? Difference.NONE : Difference.EXPIRY;
+    }
+
+    private static long expireAtMillis(LeafReader segment, int doc) throws IOException {
+        for (String column : List.of(Layout.NEW_EXPIRY, Layout.FIRST_EXPIRY)) {
+            NumericDocValues times = DocValues.getNumeric(segment, column);
+            if (times.advanceExact(doc)) {
+                return times.longValue();
+            }
+        }
+        return Long.MAX_VALUE;
+    }
+
+    private static int nextLive(LeafReader segment, PostingsEnum docs) throws IOException {
+        Bits live = segment.getLiveDocs();
+        int doc = docs.nextDoc();
+        while (doc != DocIdSetIterator.NO_MORE_DOCS && live != null && !live.get(doc)) {
+            doc = docs.nextDoc();
+        }
+        return doc;
+    }
+
+    /** Returns the keys that were left out because the heap was too small for them. */
+    public List<String> unaffordableKeys() throws IOException {
+        List<String> found = new ArrayList<>();
+        for (LeafReaderContext leaf : leaves) {
+            LeafReader segment = leaf.reader();
+            PostingsEnum docs = segment.postings(new Term(Layout.UNAFFORDABLE, ""), PostingsEnum.NONE);
+            if (docs != null) {
+                BinaryDocValues keys = DocValues.getBinary(segment, Layout.KEY);
+                while (nextLive(segment, docs) != DocIdSetIterator.NO_MORE_DOCS && keys.advanceExact(docs.docID())) {
+                    found.add(Layout.text(keys.binaryValue()));
+                }
+            }
+        }
+        return found;
+    }
+}
