@@ -82,7 +82,8 @@ record Orders(Names keys) implements Loadable {
         return fields;
     }
 
-    private static String text(int words, SplittableRandom random) {
+    /** Returns a text of that many words. */
+    static String text(int words, SplittableRandom random) {
         StringJoiner text = new StringJoiner(" ");
         for (int i = 0; i < words; i++) {
             text.add(WORDS[(int) Math.exp(random.nextDouble() * LOG_WORDS) - 1]);

@@ -92,6 +92,16 @@ final class SearchClient implements AutoCloseable {
         }
     }
 
+    /** Waits until all indexes are committed. */
+    void awaitDurable() throws IOException, InterruptedException {
+        for (String info = jedis.info("search"); info.contains("durable=0"); info = jedis.info("search")) {
+            if (info.contains("_problem:")) {
+                throw new IOException("an index has failed: " + info);
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
+    }
+
     /** Waits until no segments are being merged, and no graph is being built. */
     void awaitMerges(String index) throws InterruptedException {
         while (!info(index, "cleaning").equals("0")) {

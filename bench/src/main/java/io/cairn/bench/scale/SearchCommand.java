@@ -1,6 +1,7 @@
 package io.cairn.bench.scale;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -30,7 +31,11 @@ public final class SearchCommand implements Callable<Integer> {
         QUERIES,
         WRITES,
         COMPARE,
-        VECTORS
+        VECTORS,
+        ISOLATION,
+        EXPIRE,
+        RECOVERY,
+        TAGS
     }
 
     @Spec
@@ -39,7 +44,7 @@ public final class SearchCommand implements Callable<Integer> {
     @Option(
             names = "--parts",
             split = ",",
-            defaultValue = "lucene,build,queries,writes,compare,vectors",
+            defaultValue = "lucene,build,queries,writes,compare,vectors,isolation,expire,recovery,tags",
             description = {
                 "lucene: Lucene alone indexes the documents, as the reference for build.",
                 "build: FT.CREATE on --documents existing keys; it drops a kept index.",
@@ -47,6 +52,10 @@ public final class SearchCommand implements Callable<Integer> {
                 "writes: a write, and a search that must find it.",
                 "compare: queries by tag and by range, beside Kvrocks.",
                 "vectors: recall and rate of HNSW against an exact scan, in 1024 MiB.",
+                "isolation: the latency of an unrelated SET during an import of texts.",
+                "expire: the rate of EXPIRE on keys with vectors.",
+                "recovery: the time until many indexes answer after kill -9.",
+                "tags: the latency of a search by two tags on a cached index, in 2048 MiB.",
                 "Default: ${DEFAULT-VALUE}"
             })
     private List<Part> parts = List.of();
@@ -64,7 +73,7 @@ public final class SearchCommand implements Callable<Integer> {
     @Option(
             names = "--small-documents",
             defaultValue = "200000",
-            description = "Documents of the parts writes and compare. Default: ${DEFAULT-VALUE}")
+            description = "Documents of the parts writes, compare and tags. Default: ${DEFAULT-VALUE}")
     private long smallDocuments;
 
     @Option(
@@ -99,6 +108,24 @@ public final class SearchCommand implements Callable<Integer> {
             description = "The values of EF_RUNTIME to measure. Default: ${DEFAULT-VALUE}")
     private List<Integer> efRuntimes = List.of();
 
+    @Option(
+            names = "--expiring-keys",
+            defaultValue = "10000",
+            description = "Keys of the part expire. Default: ${DEFAULT-VALUE}")
+    private long expiringKeys;
+
+    @Option(
+            names = "--indexes",
+            defaultValue = "500",
+            description = "Indexes of the part recovery. Default: ${DEFAULT-VALUE}")
+    private int indexes;
+
+    @Option(
+            names = "--recovery-seconds",
+            defaultValue = "60",
+            description = "The longest time that it waits for them. Default: ${DEFAULT-VALUE}")
+    private int recoverySeconds;
+
     @Mixin
     private TestbedOptions options = new TestbedOptions();
 
@@ -111,6 +138,7 @@ public final class SearchCommand implements Callable<Integer> {
             Embeddings embeddings = new Embeddings(vectors, dimensions);
             LargeIndex large = new LargeIndex(testbed, many);
             SmallIndex small = new SmallIndex(testbed, few);
+            IndexCosts costs = new IndexCosts(testbed);
             for (Part part : parts) {
                 String title = part.name().toLowerCase(Locale.ROOT);
                 switch (part) {
@@ -129,6 +157,23 @@ public final class SearchCommand implements Callable<Integer> {
                                 title,
                                 embeddings,
                                 new NearestVectors(testbed, embeddings, efConstruction, efRuntimes)::run);
+                    case ISOLATION -> testbed.runOnCairn(title, null, costs::measureIsolation);
+                    case EXPIRE ->
+                        testbed.runOnCairn(title, null, product -> costs.measureExpire(product, expiringKeys));
+                    case RECOVERY ->
+                        testbed.runOnCairn(
+                                title, null, product -> costs.measureRecovery(product, indexes, recoverySeconds));
+                    case TAGS -> {
+                        List<Double> medians = new ArrayList<>();
+                        testbed.runOnCairn(title, few, product -> medians.add(small.measureTwoTags(product)));
+                        if (medians.size() == 2) {
+                            testbed.print(
+                                    options.products().get(0),
+                                    "ratio to the baseline",
+                                    "%.2f",
+                                    medians.get(0) / medians.get(1));
+                        }
+                    }
                 }
             }
             return testbed.status();

@@ -16,6 +16,8 @@ import org.HdrHistogram.Histogram;
  * <p><i>Confined to the calling thread.</i>
  */
 record SmallIndex(Testbed testbed, Orders orders) {
+    private static final long TAGS_MEGABYTES = 2048;
+
     /** Kvrocks returns the indexed fields, and no others. */
     private static final String INDEXED_FIELDS = "RETURN " + (Orders.TAGS.size() + Orders.NUMBERS.size()) + " "
             + String.join(" ", Orders.TAGS) + " " + String.join(" ", Orders.NUMBERS);
@@ -60,6 +62,26 @@ record SmallIndex(Testbed testbed, Orders orders) {
         Load.Outcome outcome =
                 new Load.Outcome((System.nanoTime() - started) / 1e9, micros.getTotalCount(), 0, micros, List.of(), 0);
         return new Measurement(outcome, node.usage().since(before));
+    }
+
+    /** Returns the median latency in milliseconds of one client's searches by two tags, on an index that is cached. */
+    double measureTwoTags(Product product) throws IOException, InterruptedException {
+        try (Node node = testbed.startInPlace(product, orders, testbed.megabytes(TAGS_MEGABYTES), SlowDisk.LOCAL);
+                SearchClient client = new SearchClient(node.server())) {
+            if (!client.has(Orders.INDEX)) {
+                client.call(Orders.definition(true));
+            }
+            client.awaitReady(Orders.INDEX, orders.count());
+            client.awaitMerges(Orders.INDEX);
+            Traffic.Generator searches =
+                    (sequence, random) -> SearchClient.search(Orders.INDEX, orders.byTwoTags(random), "");
+            Node.Clients one = new Node.Clients(1, 1);
+            testbed.warmUp(node, one, searches);
+            Measurement measured = node.measure(one, testbed.options().seconds, searches);
+            testbed.print("two tags, cached", "p50 %.2f ms, %s", measured.millis(50), measured);
+            node.server().stop();
+            return measured.millis(50);
+        }
     }
 
     /** Measures queries for ten results, with a schema of tags and numbers. */

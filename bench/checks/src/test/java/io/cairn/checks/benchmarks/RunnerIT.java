@@ -226,11 +226,20 @@ class RunnerIT {
     @Test
     @Tag("full")
     void measuresSearchAndKeepsTheIndex() {
-        String printed = print("search --servers cairn --memory 0 --documents 5000 --small-documents 5000 --clients 2"
-                + " --vectors 3000 --dimensions 16 --ef-runtime 40 --seconds 1 --warmup 0");
+        String printed = print(
+                "search --servers cairn --memory 0 --documents 5000 --small-documents 5000 --clients 2"
+                        + " --vectors 3000 --dimensions 16 --ef-runtime 40 --expiring-keys 100 --indexes 3 --seconds 1 --warmup 0");
         assertEquals(1, count(printed, "(build|queries) \\| FT.CREATE"), printed);
         for (String row : List.of(
-                "ratio to Lucene alone", "two tags, SORTBY", "HSET and FT.SEARCH", "range, 2 clients", "recall")) {
+                "ratio to Lucene alone",
+                "two tags, SORTBY",
+                "HSET and FT.SEARCH",
+                "range, 2 clients",
+                "recall",
+                "ratio of SET p99",
+                "ratio of EXPIRE rates",
+                "3 answer after",
+                "two tags, cached")) {
             assertTrue(printed.contains(row), printed);
         }
     }
