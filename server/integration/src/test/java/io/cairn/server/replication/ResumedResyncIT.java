@@ -107,7 +107,7 @@ class ResumedResyncIT {
     private void restartPrimary() throws IOException {
         List<String> directives = directives(false);
         directives.addAll(tls);
-        directives.addAll(List.of("--tls-port", "" + securePort, "--port", "" + FreePort.find()));
+        directives.addAll(List.of("--tls-port", "" + securePort));
         primary = testbed.startOn(path.resolve("primary"), directives);
     }
 

@@ -33,7 +33,6 @@ class SecureReplicaIT {
     private Node start(String name, int securePort, String... more) throws IOException {
         List<String> directives = new ArrayList<>(TestAuthority.directives(dir, "server"));
         directives.addAll(List.of("--tls-port", Integer.toString(securePort), "--tls-replication", "yes"));
-        directives.addAll(List.of("--port", Integer.toString(FreePort.find())));
         directives.addAll(List.of(more));
         Path directory = Files.createDirectories(dir.resolve(name));
         return testbed.startOn(directory, directives);
