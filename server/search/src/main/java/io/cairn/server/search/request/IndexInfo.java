@@ -91,7 +91,8 @@ final class IndexInfo {
         Index known = Objects.requireNonNull(index);
         String problem = known.problem();
         String reason = problem == null ? null : ByteText.of(problem.getBytes(StandardCharsets.UTF_8));
-        Counts counts = new Counts(known.builtKeys(), known.builtKeys(), 0, new Contents.Failures(0, null, reason));
+        Counts counts = new Counts(
+                known.builtKeys(), known.builtKeys(), known.builtKeys(), new Contents.Failures(0, null, reason));
         return of(counts, Math.min(known.progress(), 0.99), known.state() != Index.State.UNSUPPORTED);
     }
 
