@@ -307,6 +307,11 @@ public final class BatchNeeds {
         }
     }
 
+    /** Returns false if the command has all that {@link #requireNoRetry} asks for, and so may have had irrevocable effects. */
+    public boolean mayRetry() {
+        return !batch.isExclusive() || givenHeapBytes < maxHeapBytes();
+    }
+
     /** Returns the heap granted to each command for large values. */
     public long givenBytes() {
         return givenHeapBytes;

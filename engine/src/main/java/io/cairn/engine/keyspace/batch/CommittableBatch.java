@@ -418,7 +418,8 @@ public final class CommittableBatch extends CommandBatch {
      */
     public void requireIndexCapacity(Mark since) {
         IndexHooks.Listener indexes = context.indexes().listener();
-        if (indexes != null && since.cycle() == cycle && modified.size() > since.keyChanges() && !isExclusive()) {
+        boolean mayWait = !isExclusive() || (isolation().isActive() && needs.mayRetry());
+        if (indexes != null && since.cycle() == cycle && modified.size() > since.keyChanges() && mayWait) {
             modified.changesSince(since.keyChanges(), new ChangedRows(rows)).forEach(indexes::admit);
         }
     }

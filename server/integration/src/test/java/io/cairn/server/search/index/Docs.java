@@ -29,15 +29,18 @@ final class Docs extends Endpoint {
 
     private final IntSupplier port;
     private final Supplier<RunningServer> server;
+    private final Path directory;
 
     Docs(Node node) {
         this.port = node::port;
         this.server = node::server;
+        this.directory = node.directory();
     }
 
     Docs(RunningServer server) {
         this.port = server::port;
         this.server = () -> server;
+        this.directory = server.directory();
     }
 
     TaskScheduler scheduler() {
@@ -51,7 +54,7 @@ final class Docs extends Endpoint {
 
     /** Returns the directories of the indexes. */
     List<Path> directories() throws IOException {
-        try (Stream<Path> all = Files.list(server.get().directory().resolve("search"))) {
+        try (Stream<Path> all = Files.list(directory.resolve("search"))) {
             return all.sorted().toList();
         }
     }

@@ -58,6 +58,7 @@ final class IndexIsolationIT {
             transaction.succeed("MULTI");
             transaction.succeed("INCR", "transactions");
             transaction.succeed("DEL", "doc:2");
+            transaction.succeed("SWAPDB", 2, 3); // which makes it exclusive
             transaction.send("EXEC");
             for (RespClient waiting : List.of(plain, script, transaction)) {
                 waiting.flush();
@@ -81,7 +82,7 @@ final class IndexIsolationIT {
 
             indexer.close();
             assertEquals(
-                    "[0, 1, [1, 1]]",
+                    "[0, 1, [1, 1, OK]]",
                     Endpoint.format(List.of(plain.receive(), script.receive(), transaction.receive())));
         }
         docs.awaitIndexed().assertCount(2, "blue");

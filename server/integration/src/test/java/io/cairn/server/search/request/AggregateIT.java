@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.RemoteSubject;
-import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,9 +106,11 @@ final class AggregateIT {
         }
         assertEquals("-Too many cursors allocated for index", s.text(open));
         s.advance(300_001);
-        Await.awaitText("global_total, 0", () -> s.info("other", "cursor_stats").toString());
+        s.server.scheduler().runRound("search-upkeep");
+        assertTrue(s.info("other", "cursor_stats").toString().contains("global_total, 0"));
         s.succeed("FT.AGGREGATE i * WITHCURSOR COUNT 1");
         s.succeed("FT.DROPINDEX i");
-        Await.awaitText("global_total, 0", () -> s.info("other", "cursor_stats").toString());
+        s.server.scheduler().runRound("search-upkeep");
+        assertTrue(s.info("other", "cursor_stats").toString().contains("global_total, 0"));
     }
 }

@@ -123,7 +123,8 @@ final class SearchServer implements AutoCloseable {
 
     /** Waits until the indexer has written all documents of an index to its files. */
     void awaitFiles(String index) throws IOException {
-        Await.await("the indexer", () -> info(index, "num_docs_pending").equals(0L));
+        server.scheduler().awaitIdle("search-indexer");
+        assertEquals(0L, info(index, "num_docs_pending"));
     }
 
     static String blob(float... vector) {

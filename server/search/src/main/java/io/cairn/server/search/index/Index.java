@@ -182,7 +182,7 @@ public final class Index {
     /** Forgets a predecessor that is no longer needed or has been dropped, and returns whether there was one. */
     synchronized boolean releasePredecessor() {
         Index former = predecessor;
-        boolean releases = former != null && (former.isDropped || isComplete());
+        boolean releases = former != null && (former.isDropped || (isComplete() && isSearchable()));
         predecessor = releases ? null : former;
         return releases;
     }
@@ -244,7 +244,7 @@ public final class Index {
     /** Returns the predecessor if it answers instead of this index, or soon will. */
     public @Nullable Index predecessor() {
         Index former = predecessor;
-        return former == null || former.isDropped || former.problem != null || state() == State.READY ? null : former;
+        return former == null || former.isDropped || former.problem != null || isSearchable() ? null : former;
     }
 
     /** Returns this index and its predecessor, if it still has one. */
@@ -296,7 +296,7 @@ public final class Index {
     }
 
     private boolean hasAllFields() {
-        return withPredecessor().anyMatch(index -> index.state() == State.READY && index.definition.equals(definition));
+        return withPredecessor().anyMatch(index -> index.isSearchable() && index.definition.equals(definition));
     }
 
     /** Returns why the index has failed or is not supported, or null. */

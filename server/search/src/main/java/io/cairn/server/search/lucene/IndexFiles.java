@@ -45,6 +45,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IndexFiles implements Closeable {
     private static final long HEAP_WAIT_MILLIS = 250;
+
+    /** The sum of the reservations, one after another, that do not wait after a timeout. */
+    private static final long OVERDRAWN_BYTES = 128 << 20;
+
     private static final long KEPT_MILLIS = TimeUnit.MINUTES.toMillis(2);
 
     private final Schema schema;
@@ -56,6 +60,7 @@ public final class IndexFiles implements Closeable {
     private final Layout.Streams streams = new Layout.Streams();
     private final HeapAccount documentHeap = HeapBudget.PROCESS.open(HeapLimit.SEARCH_DOCUMENT);
     private volatile boolean isClosing;
+    private long overdraftBytes; // confined to the indexer
 
     /** Makes the WAL durable for a commit. */
     public interface CommitGuard {
@@ -141,10 +146,7 @@ public final class IndexFiles implements Closeable {
         Term id = isNew ? null : new Term(Layout.ID, Layout.id(document.key()));
         if (document.isIndexed() || document.failure() != null) {
             try {
-                if (!documentHeap.awaitResize(document.indexingBytes(), HEAP_WAIT_MILLIS)) {
-                    documentHeap.resize(
-                            document.indexingBytes()); // the holders of the budget may be waiting for the indexer
-                }
+                reserve(document.indexingBytes());
                 writer.updateDocument(id, Layout.of(schema, document, streams));
             } finally {
                 documentHeap.resize(0);
@@ -152,6 +154,15 @@ public final class IndexFiles implements Closeable {
         } else if (id != null) {
             writer.deleteDocuments(id);
         }
+    }
+
+    /** The holders of the budget may be waiting for the indexer, so after a timeout it overdraws the budget for a while. */
+    private void reserve(long bytes) {
+        if (overdraftBytes == 0 && !documentHeap.awaitResize(bytes, HEAP_WAIT_MILLIS)) {
+            overdraftBytes = OVERDRAWN_BYTES;
+        }
+        overdraftBytes = Math.max(0, overdraftBytes - bytes);
+        documentHeap.resize(bytes);
     }
 
     /** Changes the {@link Expiry} of a key's document, if there is one. The largest long means never. */

@@ -173,9 +173,7 @@ final class Views {
 
     /** A transaction cannot wait if it may have had effects that must not be repeated. */
     private boolean canWait() {
-        CommandBatch batch = call.batch();
-        return !batch.isExclusive()
-                || batch.needs().givenBytes() < batch.settings().maxHeapBytes();
+        return call.batch().needs().mayRetry();
     }
 
     /** Has the command retried when an index is searchable. It returns only if the index has failed or the time is up. */
@@ -192,7 +190,11 @@ final class Views {
     Reply reading(Reading work) {
         try {
             return work.run();
-        } catch (CommandException | ConflictException | WouldBlockException | StorageException expected) {
+        } catch (CommandException
+                | ConflictException
+                | WouldBlockException
+                | StorageException
+                | Schema.AddedFieldException expected) {
             throw expected;
         } catch (IOException | UncheckedIOException e) {
             suspect();

@@ -17,7 +17,6 @@ import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.server.command.json.JsonCommands;
 import io.cairn.server.command.search.SearchCommands;
 import io.cairn.server.differential.Node;
-import io.cairn.server.search.index.Index;
 import io.cairn.server.search.index.Indexes;
 import io.cairn.testing.peer.Await;
 import java.io.IOException;
@@ -101,10 +100,7 @@ abstract class SearchNode {
 
     /** Waits until all indexes have all documents in their files. */
     void awaitFiles() throws IOException {
-        Await.await(
-                "the indexer",
-                () -> indexes.all().stream()
-                        .allMatch(index -> index.state() == Index.State.READY && index.pendingKeys() == 0));
+        engine.context().scheduler().awaitIdle("search-indexer");
     }
 
     /** Returns a value of FT.INFO. */
