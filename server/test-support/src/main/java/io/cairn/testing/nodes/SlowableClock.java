@@ -3,7 +3,8 @@ package io.cairn.testing.nodes;
 import io.cairn.platform.time.Clock;
 
 /**
- * The clock of a server in the test's process. Slowing its monotonic time extends the timeouts that no directive sets.
+ * The clock of a server in the test's process. Slowing its monotonic time extends the timeouts that no directive sets,
+ * and also the delays of its periodic tasks.
  *
  * <p><i>Thread-safe.</i>
  */

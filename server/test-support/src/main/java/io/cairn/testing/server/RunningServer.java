@@ -156,6 +156,7 @@ public final class RunningServer implements AutoCloseable {
     public Closeable holdFlushes() {
         List<TaskScheduler.Hold> holds =
                 List.of(scheduler().hold("wal-retention"), scheduler().hold("garbage"));
+        scheduler().awaitIdle("wal-retention"); // An image or a flush can outlast the round that began it.
         return () -> holds.forEach(TaskScheduler.Hold::close);
     }
 
