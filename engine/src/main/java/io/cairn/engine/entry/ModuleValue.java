@@ -60,10 +60,19 @@ public interface ModuleValue {
     record Text(long length, InputStream bytes) implements Field {}
 
     /** Thrown when the fields are not a value of their type. */
-    final class InvalidException extends IOException {
+    sealed class InvalidException extends IOException {
         private static final long serialVersionUID = 1;
 
         public InvalidException(String problem) {
+            super(problem);
+        }
+    }
+
+    /** Thrown for an encoding version that is not known, which a newer release of the module may have written. */
+    final class UnknownEncodingException extends InvalidException {
+        private static final long serialVersionUID = 1;
+
+        public UnknownEncodingException(String problem) {
             super(problem);
         }
     }

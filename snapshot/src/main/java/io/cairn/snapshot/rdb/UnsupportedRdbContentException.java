@@ -1,7 +1,7 @@
 package io.cairn.snapshot.rdb;
 
 /**
- * Thrown when an RDB has something other than a key that cannot be loaded, such as an opcode of a newer version.
+ * Thrown when an RDB cannot be loaded although it may be valid, for example because of a newer opcode or module encoding.
  *
  * <p><i>Immutable.</i>
  */

@@ -108,6 +108,9 @@ final class ValueReader {
         ModuleFields fields = new ModuleFields(source, id.version());
         try {
             sink.module(db, key, expireAtMillis, type, fields);
+        } catch (ModuleValue.UnknownEncodingException e) {
+            throw new UnsupportedRdbContentException(
+                    e.getMessage() + " type=" + id.name() + " key=" + KeyText.of(key), source.position());
         } catch (ModuleValue.InvalidException e) {
             throw source.corrupt(e.getMessage() + " type=" + id.name() + " key=" + KeyText.of(key));
         }

@@ -47,7 +47,8 @@ final class BloomLoader {
     /** Reads all fields and returns the meta row. */
     byte[] load(long expireAtMillis) throws IOException {
         if (value.version() > NEWEST_ENCODING) {
-            throw new InvalidException("encoding " + value.version() + " of Bloom filters is not supported");
+            throw new ModuleValue.UnknownEncodingException(
+                    "encoding " + value.version() + " of Bloom filters is not supported");
         }
         long items = integer(Long.MAX_VALUE);
         long count = integer(BloomHeader.MAX_LAYERS);

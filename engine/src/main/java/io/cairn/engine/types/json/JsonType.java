@@ -110,7 +110,8 @@ public enum JsonType implements ModuleType {
             }
             case WRITTEN_VERSION -> TextParser.parse(contents(value), writer);
             case 4 -> CborReader.read(new BufferedInputStream(contents(value), Nodes.PAGE_BYTES), writer);
-            default -> throw new ModuleValue.InvalidException("unknown JSON encoding version " + value.version());
+            default ->
+                throw new ModuleValue.UnknownEncodingException("unknown JSON encoding version " + value.version());
         }
         if (value.next() != null) {
             throw new ModuleValue.InvalidException("a field follows the JSON document");

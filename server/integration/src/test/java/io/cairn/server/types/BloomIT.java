@@ -358,7 +358,8 @@ final class BloomIT {
                 debug("old").get(2));
         client.succeed("RESTORE", "again", 0, client.succeed("DUMP", "old"));
         assertEquals(List.of(), zeros(each(client, "BF.MEXISTS", "again", "", 0, 150)));
-        assertEquals("ERR Bad data format", error("RESTORE", "later", 0, payload(5, fields)));
+        String refusal = error("RESTORE", "later", 0, payload(5, fields));
+        assertTrue(refusal.startsWith("ERR Bad data format: encoding 5 of Bloom filters is not supported"), refusal);
     }
 
     /** Returns a DUMP payload without a checksum. */

@@ -34,13 +34,19 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * DUMP and RESTORE: a single value in the RDB encoding.
  *
- * <p><i>Immutable.</i>
+ * <p><i>Thread-safe.</i>
  */
 final class Dumps {
+    private static final Logger LOG = LoggerFactory.getLogger(Dumps.class);
+    private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
+
     private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] ABSTTL = "ABSTTL".getBytes(StandardCharsets.US_ASCII);
 
@@ -182,7 +188,7 @@ final class Dumps {
             byte[][] effect = call.args().clone();
             effect[3] = batch.mode().isStreaming()
                     ? payload
-                    : reader.hasOnlyPortableListpacks() ? portable(call, payload, row) : encode(call, row);
+                    : reader.hasOnlyPortableListpacks() ? portable(call, payload, row) : withLongBackLength(call, row);
             call.propagate(ttl != 0 && !options.absolute() ? withAbsoluteTime(effect, dueMillis) : effect);
         }
         return Reply.OK;
@@ -208,6 +214,18 @@ final class Dumps {
         relabeled.putShort(footer, PORTABLE_VERSION);
         relabeled.putLong(checksum, Crc64.update(0, copy, 0, checksum));
         return copy;
+    }
+
+    /**
+     * The payload to log for one whose listpacks only some releases read. Only a stream still has listpacks afterwards.
+     * Commands cannot take its place, because they would lose the pending entries that were deleted from the stream.
+     */
+    private static byte[] withLongBackLength(Call call, byte[] row) {
+        if (MetaRow.type(row) == ValueType.STREAM && !HAS_WARNED.getAndSet(true)) {
+            LOG.warn("RESTORE of a stream is replicated in a form that Redis 8.8 and 8.10 and Valkey 9.1 cannot read;"
+                    + " such replicas need a full resync, also after further cases, which are not logged");
+        }
+        return encode(call, row);
     }
 
     /** Logs the hash without field expiration times, which every replica can load, followed by HPEXPIREAT commands. */
