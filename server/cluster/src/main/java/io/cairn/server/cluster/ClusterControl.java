@@ -90,6 +90,9 @@ public interface ClusterControl {
     /** Assigns unassigned slots to this node. */
     void addSlots(BitSet slots);
 
+    /** Makes this node the primary of a new standalone group, by giving it all slots. */
+    void createGroup();
+
     /** Marks the slots as unassigned. */
     void deleteSlots(BitSet slots);
 

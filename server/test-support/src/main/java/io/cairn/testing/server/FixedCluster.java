@@ -1,5 +1,6 @@
 package io.cairn.testing.server;
 
+import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterNode;
@@ -170,6 +171,11 @@ public final class FixedCluster implements ClusterControl {
 
     private static IllegalStateException unasked() {
         return new IllegalStateException("no test asks for this");
+    }
+
+    @Override
+    public void createGroup() {
+        throw new UnsupportedOperationException("a fixed cluster is no group");
     }
 
     @Override

@@ -13,6 +13,7 @@ import java.util.List;
  */
 public final class GroupSetup {
     private static final int MIN_VOTERS = 3;
+    private static final long URGENT_STEP_MILLIS = 5;
 
     private final Layout layout;
     private final Login login;
@@ -26,14 +27,14 @@ public final class GroupSetup {
         this.console = console;
     }
 
-    /** Selects the nodes, which must all accept the login of the first. */
+    /** Selects the nodes, which must all accept the login of the first. They are polled often, because clients may be waiting. */
     public static GroupSetup of(List<ServerAddress> nodes, long timeoutSeconds, Console console) {
         Layout layout = Layout.of(
                 nodes.stream()
                         .map(node -> new Address(node.host(), node.port()))
                         .toList(),
                 1);
-        return new GroupSetup(layout, nodes.get(0).login(), new Rounds(timeoutSeconds), console);
+        return new GroupSetup(layout, nodes.get(0).login(), new Rounds(timeoutSeconds, URGENT_STEP_MILLIS), console);
     }
 
     /** Connects the nodes over the cluster bus. Their roles stay as they are. */

@@ -29,9 +29,13 @@ final class Rounds {
             description = "How long to wait for the nodes; 0 for no limit. Default: 60")
     private long timeoutSeconds = 60;
 
+    private long stepMillis = FIRST_PAUSE_MILLIS;
+
     Rounds() {}
 
-    Rounds(long timeoutSeconds) {
+    /** @param stepMillis the first pause between rounds, and the amount by which it grows */
+    Rounds(long timeoutSeconds, long stepMillis) {
+ this.stepMillis = stepMillis;
         this.timeoutSeconds = timeoutSeconds;
     }
 
@@ -82,7 +86,7 @@ final class Rounds {
     void repeat(Console console, Round round) throws IOException, InterruptedException {
         long startNanos = Stopwatch.nanos();
         String reported = "";
-        for (long pause = FIRST_PAUSE_MILLIS; ; pause = Math.min(MAX_PAUSE_MILLIS, pause + FIRST_PAUSE_MILLIS)) {
+        for (long pause = stepMillis; ; pause = Math.min(MAX_PAUSE_MILLIS, pause + stepMillis)) {
             try {
                 round.run();
                 return;

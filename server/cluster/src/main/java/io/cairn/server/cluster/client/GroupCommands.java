@@ -117,9 +117,7 @@ public final class GroupCommands {
         if (now.owner(0) != null || now.myself().is(NodeFlag.REPLICA)) {
             throw new CommandException("ERR This node already knows the primary of a group");
         }
-        BitSet all = new BitSet(Topology.SLOTS);
-        all.set(0, Topology.SLOTS);
-        node.addSlots(all);
+        node.createGroup();
     }
 
     private static void replicate(ClusterControl node, String id) {

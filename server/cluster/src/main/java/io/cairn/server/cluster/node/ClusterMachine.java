@@ -150,6 +150,10 @@ public final class ClusterMachine {
         run(Operator::adoptKeys);
     }
 
+    synchronized void groupCreated() {
+        detector.groupCreated();
+    }
+
     synchronized int failureReports(String id) {
         KnownNode node = nodes.find(id);
         if (node == null) {

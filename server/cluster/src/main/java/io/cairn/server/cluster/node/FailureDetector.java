@@ -33,6 +33,7 @@ final class FailureDetector {
     private final Electorate electorate;
     private long startedMillis;
     private long partitionedMillis;
+    private long formingUntilMillis = Long.MIN_VALUE;
     private long awayMillis;
     private boolean mustBroadcast;
     private boolean isSilent;
@@ -49,6 +50,14 @@ final class FailureDetector {
     void begin() {
         startedMillis = ports.nowMillis();
         partitionedMillis = startedMillis - MAX_REJOIN_MILLIS;
+    }
+
+    /**
+     * Called when this node has created a group. It lacks a majority until its replicas have joined. That is no partition
+     * if it ends before they could have elected a successor.
+     */
+    void groupCreated() {
+        formingUntilMillis = ports.nowMillis() + Math.min(MAX_REJOIN_MILLIS, ports.settings().timeoutMillis());
     }
 
     /** Records whether this node has stopped responding on the bus. */
@@ -239,7 +248,9 @@ final class FailureDetector {
                 ? electorate.hasMajority(node -> isReachable(node) && !node.is(NodeFlag.NO_ADDRESS))
                 : voters == 0 || reachable > voters / 2;
         if (isSilent || !hasMajority) {
-            partitionedMillis = now;
+            if (isSilent || now >= formingUntilMillis) {
+partitionedMillis = now;
+}
             return State.MINORITY;
         }
         if (voters == 0 || (covered < Topology.SLOTS && ports.settings().needsFullCoverage())) {

@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.node;
 
+import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.ClusterControl;
@@ -234,6 +235,14 @@ public final class NodeControl implements ClusterControl {
     @Override
     public void addSlots(BitSet slots) {
         run(operator -> operator.addSlots(slots));
+    }
+
+    @Override
+    public void createGroup() {
+        run(operator -> {
+            operator.createGroup();
+            machine.groupCreated();
+        });
     }
 
     @Override

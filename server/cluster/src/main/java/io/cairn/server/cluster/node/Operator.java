@@ -207,6 +207,13 @@ final class Operator {
         }
     }
 
+    void createGroup() {
+        BitSet all = new BitSet(Topology.SLOTS);
+        all.set(0, Topology.SLOTS);
+        addSlots(all);
+        messenger.broadcastPong(nodes.others()); // They cannot join until they know the primary.
+    }
+
     void requireDropped(BitSet slots) {
         slots.stream().forEach(slot -> requireNoDeletion(slot, claims.isDropping(slot)));
     }
