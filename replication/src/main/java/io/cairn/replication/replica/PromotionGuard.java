@@ -55,7 +55,7 @@ public final class PromotionGuard {
     /** Called when the node starts as a replica of its configured primary. */
     public synchronized void restarted(String host, int port) {
         primaries.add(line(host, port));
-        isGuarded = isRecorded(line(host, port));
+        isGuarded = port != 0 && isRecorded(line(host, port)); // with port 0, a node only waits to be given a role
         if (!isGuarded) {
             clear();
         }

@@ -30,8 +30,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** Kills the command, and makes it or a server fail, at each step of a cut-over. */
@@ -57,6 +55,9 @@ class CutOverFaultsIT {
     void start() throws IOException {
         source = testbed.add(
                         Program.peer(PeerServer.INSTALLED),
+                        "--save",
+                        "3600",
+                        "1",
                         "--appendonly",
                         "no",
                         "--repl-diskless-sync",
@@ -127,16 +128,29 @@ class CutOverFaultsIT {
             assertPrints(run(Participant.Observer.NONE, answer, PATIENT).exited(0), "[y/N]");
             assertTrue(source.isPrimary() && !target.isPrimary());
         }
-        Action second = () -> assertPrints(migrate(source, target).exited(1), "another cut-over");
+        assertPrints(migrate(target, source).exited(3), "swapped");
+        Action second = () -> assertPrints(migrate("--cut-over", source, target).exited(1), "another cut-over");
         run(once("after " + fence(), second), "yes\n", PATIENT).exited(0);
         assertEquals("2", target.text("INCR", "counter"));
+        source.text("CONFIG", "SET", "maxmemory", 1000, "save", "");
+        assertPrints(migrate("--no-scan", target, source).exited(3), "would evict keys", "would lose all data");
+        source.text("CONFIG", "SET", "maxmemory", 0, "save", "3600 1");
         assertPrints(
                 migrate("--cut-over", "--no-scan", target, source).exited(0), target + " cannot save its new role");
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void canBeRepeatedAfterAKillOrAnErrorAtAnyStep(boolean kills) throws Exception {
+    @Test
+    void canBeRepeatedAfterAKillAtAnyStep() throws Exception {
+        failAtEachStep(true);
+    }
+
+    @Tag("full")
+    @Test
+    void errorRestoresTheSourceOnlyBeforeThePromotion() throws Exception {
+        failAtEachStep(false);
+    }
+
+    private void failAtEachStep(boolean kills) throws Exception {
         killAt("after " + target + " REPLICAOF", PATIENT);
         int step = 0;
         while (failsAt(step, kills)) {
@@ -223,6 +237,8 @@ class CutOverFaultsIT {
     @Test
     void sourceThatRestartsEmptyAfterItsDemotionIsNotPromoted() throws IOException {
         killAt("before " + target + " REPLICAOF NO ONE", PATIENT);
+        assertPrints(
+                migrate("--cut-over", source, "localhost:" + target.port()).exited(1), "for a server on 127.0.0.1");
         source.kill();
         Files.delete(source.directory().resolve("dump.rdb"));
         source.start();
@@ -260,11 +276,14 @@ class CutOverFaultsIT {
         String[] more = {nodes.get(1).address(), nodes.get(2).address(), PATIENT};
         killAt("after " + nodes.get(1) + " REPLICAOF", more);
         killAt("after " + fence(), more);
-        assertPrints(migrate(source, nodes.get(1), target, nodes.get(2)).exited(1), "in the same order");
+        assertPrints(
+                migrate("--cut-over", source, nodes.get(1), target, nodes.get(2))
+                        .exited(1),
+                "in the same order");
         killAt("after " + target + " REPLICAOF NO ONE", more);
         killAt("after " + source + " REPLICAOF", more);
         killAt("before " + source + " CLIENT UNPAUSE", more);
-        run(Participant.Observer.NONE, "", more).exited(0);
+        run(Participant.Observer.NONE, "y", more).exited(0);
         assertEquals("2", new StandaloneGroup(nodes).awaitHealthy().text("INCR", "counter"));
     }
 }

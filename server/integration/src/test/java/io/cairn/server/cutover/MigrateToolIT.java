@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.Presets;
@@ -23,10 +22,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,20 +65,29 @@ class MigrateToolIT {
         }
     }
 
-    static List<PeerServer> peers() {
-        return Tier.choose(
-                List.of(PeerServer.VALKEY_9_1),
-                List.of(PeerServer.INSTALLED, PeerServer.REDIS_8_8, PeerServer.VALKEY_9_1));
+    @Test
+    void movesValkey() throws Exception {
+        moveWithUsersAndTlsAcrossRestartsAndBack(PeerServer.VALKEY_9_1, Program.IN_PROCESS);
     }
 
-    @ParameterizedTest
-    @MethodSource("peers")
-    void movesWithUsersAndTlsAcrossRestartsAndBack(PeerServer server) throws Exception {
+    @Tag("full")
+    @Test
+    void movesRedis88() throws Exception {
+        moveWithUsersAndTlsAcrossRestartsAndBack(PeerServer.REDIS_8_8, Program.IN_PROCESS);
+    }
+
+    @Tag("full")
+    @Test
+    void movesTheInstalledRedisToAServerWithAConfigurationFile() throws Exception {
+        moveWithUsersAndTlsAcrossRestartsAndBack(PeerServer.INSTALLED, Program.CAIRN);
+    }
+
+    private void moveWithUsersAndTlsAcrossRestartsAndBack(PeerServer server, Program program) throws Exception {
         Path files = testbed.directory();
         TestAuthority authority = new TestAuthority("authority");
         authority.write(files, "node", authority.issue("node"));
         Node old = testbed.add(Program.peer(server)).withConfigFile();
-        Node cairn = testbed.add(Tier.choose(Program.IN_PROCESS, Program.CAIRN)).withConfigFile();
+        Node cairn = testbed.add(program).withConfigFile();
         List<String> addresses = new ArrayList<>();
         for (Node node : List.of(old, cairn)) {
             int port = FreePort.find();
@@ -101,7 +108,7 @@ class MigrateToolIT {
         assertRolesOutlastRestarts(cairn, old, count);
 
         count = cutOver(logIn(cairn.port(), "app", "app"), ca, certificate, key, addresses.get(1), addresses.get(0));
-        if (Tier.isFull()) { // a server in this process has no configuration file
+        if (program.equals(Program.CAIRN)) { // a server in this process has no configuration file
             assertRolesOutlastRestarts(old, cairn, count);
         } else {
             assertEquals(count + 1, logIn(old.port(), "app", "app").call("INCR", "counter"));
@@ -136,7 +143,8 @@ class MigrateToolIT {
             assertEquals(++count, logIn(node.primaryPort(), "default", "secret").call("INCR", "counter"));
         }
         assertEquals("2", Await.field(logIn(first).text("INFO", "stats"), "sync_full"));
-        migrate("--pass=secret", old, first, nodes.get(1), nodes.get(2)).exited(0);
+        migrate("--cut-over", "--pass=secret", old, first, nodes.get(1), nodes.get(2))
+                .exited(0);
         assertPrints(migrate("--pass=secret", first, old).exited(3), "convert the group to one node first");
 
         for (int i = 2; i >= 0; i--) {
@@ -184,6 +192,9 @@ class MigrateToolIT {
         assertFalse(run.toString().contains("secret"), run::toString);
         assertTrue(cairn.isPrimary());
 
+        cairn.text("CONFIG", "SET", "min-free-disk-bytes", 0);
+        cairn.awaitReply("1-1", "XADD", "log", "1-1", "field", 1);
+        assertPrints(migrate("--check", cairn, uri).exited(3), "dump-format redis-8.8");
         assertPrints(migrate(cairn, cairn).exited(3), "given twice");
         source.succeed("SUBSCRIBE", "__sentinel__:hello");
         assertPrints(migrate(uri, cairn).exited(3), "Sentinel");
@@ -192,6 +203,7 @@ class MigrateToolIT {
         migrate("--check", "--cut-over", old, cairn).exited(2);
     }
 
+    @Tag("full")
     @Test
     void refusesAWayBackThatWouldLoseContent() throws Exception {
         Node redis = testbed.add(Program.peer(PeerServer.INSTALLED)).start();

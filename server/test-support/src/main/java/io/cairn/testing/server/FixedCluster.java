@@ -1,8 +1,8 @@
 package io.cairn.testing.server;
 
-import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.ClusterControl;
+import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.Liveness;
 import io.cairn.server.cluster.NodeFlag;

@@ -141,6 +141,14 @@ final class Checks {
             findings.problem(
                     target + " has no WAL, so it cannot have the source as its replica", "start it with wal yes");
         }
+        if (!target.isCairn() && target.directive("appendonly").equals("no")) {
+            String effect = " in a crash, and so would " + source + " as its replica";
+            if (target.directive("save").isEmpty()) {
+                findings.problem(target + " would lose all data" + effect, "set appendonly yes, or a save point");
+            } else {
+                findings.warning(target + " would lose its recent writes" + effect, "set appendonly yes");
+            }
+        }
         if (target.number("databases") < source.number("databases")) {
             findings.problem(
                     target + " has fewer databases than the source",

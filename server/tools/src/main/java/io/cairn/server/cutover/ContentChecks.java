@@ -12,6 +12,7 @@ import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.ProgressLine;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerSession;
+import io.cairn.snapshot.rdb.RdbDialect;
 import io.cairn.snapshot.rdb.RdbException;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbReader;
@@ -50,6 +51,9 @@ final class ContentChecks {
     /** Runs the checks that need no snapshot. */
     void run() throws IOException {
         checkCommands();
+        for (Participant target : move.targets()) {
+            checkCopySize(target);
+        }
         if (!source.isCairn()) {
             checkModules();
         } else if (!successor.isCairn()) {
@@ -173,6 +177,7 @@ final class ContentChecks {
             return;
         }
         console.line("%s has %,d keys with %s", source, report.keys(), Console.scaledSize(report.bytes()));
+        report.notes().forEach(findings::note);
         checkTypes(report);
         for (Participant target : move.targets()) {
             checkSpace(target, report);
@@ -205,12 +210,19 @@ final class ContentChecks {
                     keys.exampleKey(),
                     keys.exampleDb());
             if (skips && keys.remedy().contains("skip-unsupported-keys")) {
-                findings.warning(cause, "skip-unsupported-keys leaves them out");
+                findings.warning(
+                        cause,
+                        "they are skipped, and the source loses them too in its next full resync, so keep an RDB file");
             } else {
                 findings.problem(cause, keys.remedy());
             }
         }
         for (Report.Type type : report.types()) {
+            if (type.type().equals(ValueType.STREAM.typeName()) && needsOtherStreamEncoding()) {
+                findings.warning(
+                        successor + " cannot load a stream value of exactly 16,378 bytes from a snapshot of " + source,
+                        "set dump-format redis-8.8 there; see docs/replication.md");
+            }
             String command = COMMAND_OF_TYPE.get(type.type());
             if (command != null && flags(successor, command) == null) {
                 findings.problem(
@@ -219,25 +231,55 @@ final class ContentChecks {
         }
     }
 
+    /** Redis does not announce its release to its primary. */
+    private boolean needsOtherStreamEncoding() throws IOException {
+        return !successor.isCairn()
+                && RdbDialect.hasShortBackLength(
+                        "redis", successor.info("server").text("redis_version"))
+                && !source.directive("dump-format").equals("redis-8.8");
+    }
+
+    /** A replica shows the real size of the data, and ignores its limit until it is promoted. */
+    private void checkCopySize(Participant target) throws IOException {
+        InfoFields info = target.info("default");
+        boolean isOnDisk = info.text("engine").equals("rocksdb");
+        if (info.text("role").equals("slave")) {
+            checkLimit(
+                    target,
+                    isOnDisk,
+                    isOnDisk
+                            ? info.number("used_disk_dataset")
+                            : info.number("used_memory") - info.number("mem_not_counted_for_evict"));
+        }
+    }
+
+    private void checkLimit(Participant target, boolean isOnDisk, long dataBytes) throws IOException {
+        String limit = isOnDisk ? "maxdisk" : "maxmemory";
+        if (target.number(limit) > 0 && target.number(limit) < dataBytes) {
+            findings.problem(
+                    "the data needs at least " + Console.scaledSize(dataBytes) + ", so " + target
+                            + " would evict keys or refuse writes",
+                    "raise its " + limit);
+        }
+    }
+
     private void checkSpace(Participant target, Report report) throws IOException {
         InfoFields info = target.info("default");
         boolean isOnDisk = info.text("engine").equals("rocksdb");
         long dataBytes = isOnDisk ? report.estimate().diskBytes() : report.bytes();
-        String limit = isOnDisk ? "maxdisk" : "maxmemory";
-        String size = "the data needs at least " + Console.scaledSize(dataBytes);
-        if (target.number(limit) > 0 && target.number(limit) < dataBytes) {
-            findings.problem(size + ", so " + target + " would evict keys or refuse writes", "raise its " + limit);
-        }
+        checkLimit(target, isOnDisk, dataBytes);
         if (!isOnDisk && info.number("total_system_memory") > 0 && info.number("total_system_memory") < dataBytes) {
-            findings.problem(size + ", which exceeds the memory of " + target, "use a larger machine");
+            findings.problem("the data exceeds the memory of " + target, "use a larger machine");
         }
         if (!isOnDisk || info.number("disk_free_bytes") < 0 || !target.state().isPrimary()) {
             return; // a replica already has some of the data, and reports a lack of space itself
         }
         long usable = Math.max(0, info.number("disk_free_bytes") - info.number("disk_least_bytes"));
+        // The uncompressed files of a full resync exist until they are compacted.
+        long peakBytes = dataBytes + report.bytes() + report.estimate().searchIndexBytes();
         long advised = report.estimate().diskToProvideBytes();
         String free = target + " has " + Console.scaledSize(usable) + " of usable disk space";
-        if (usable < dataBytes + report.bytes()) { // the uncompressed files exist until they are compacted
+        if (usable < peakBytes) {
             findings.problem(
                     free + ", which is too little for the full resync", "provide " + Console.scaledSize(advised));
         } else if (info.number("disk_free_bytes") < advised) {

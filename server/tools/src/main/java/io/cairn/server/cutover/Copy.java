@@ -90,6 +90,7 @@ final class Copy {
     private void awaitIndexes(Participant target) throws IOException, InterruptedException {
         progress = "waiting for the search indexes of " + target;
         clock.await(() -> target.info("search").number("search_indexes_building") == 0);
+        progress = "";
         if (target.info("search").number("search_indexes_unavailable") > 0) {
             throw new ToolException(
                     target + " has an index that cannot be searched",

@@ -104,6 +104,12 @@ final class CutOver {
         claim();
         ReplicationState last = source.state();
         if (last.isFenced()) {
+            String host = last.info().text("master_host");
+            if (!host.equalsIgnoreCase(successor.address().host())) {
+                throw new ToolException(
+                        source + " was demoted for a server on " + host + ", which may be the primary now",
+                        "give the same addresses as before");
+            }
             boolean isComplete = awaitSuccessor(last, new TimeLimit(move.maxPauseMillis())) && !hasSkippedCommands();
             ReplicationState next = successor.state();
             boolean isItsReplica = next.id().equals(last.id())
@@ -166,6 +172,7 @@ final class CutOver {
                 move.group(console).establish();
             }
             if (ofSource != null) {
+                saveSuccessorRole();
                 throw ofSource;
             }
             source.change("CLIENT", "UNPAUSE");
@@ -179,6 +186,7 @@ final class CutOver {
 
     /** Saves the roles, and waits for the replicas of the new primary. Clients are served meanwhile. */
     void finish() throws IOException, InterruptedException {
+        saveSuccessorRole();
         String refusal = source.saveRole();
         if (refusal != null) {
             console.say("warning: " + source + " cannot save its new role (" + refusal
@@ -188,12 +196,17 @@ final class CutOver {
         }
         if (move.isToGroup()) {
             move.group(console).create();
-        } else if (successor.saveRole() != null) {
-            console.say("if the configuration or the command line of " + successor + " has a replicaof, remove it");
         }
         if (!new TimeLimit(move.timeoutMillis()).await(() -> source.state().isLinkUp())) {
             console.say("warning: " + source + " is read-only, but does not replicate from " + successor
                     + " yet; its server log has the reason");
+        }
+    }
+
+    /** A group keeps the roles of its nodes itself. */
+    private void saveSuccessorRole() throws IOException {
+        if (!move.isToGroup() && successor.saveRole() != null) {
+            console.say("if the configuration or the command line of " + successor + " has a replicaof, remove it");
         }
     }
 

@@ -24,6 +24,10 @@ final class Findings {
         print("warning: " + cause + "; " + remedy);
     }
 
+    void note(String text) {
+        print("note: " + text);
+    }
+
     boolean hasProblems() {
         return hasProblems;
     }

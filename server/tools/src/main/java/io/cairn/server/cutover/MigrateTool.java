@@ -119,10 +119,10 @@ public final class MigrateTool implements Callable<Integer> {
         try (Move move = parse()) {
             CutOver cutOver = new CutOver(move, console);
             if (move.source().state().isFenced() || move.source().follows(move.successor())) {
-                if (onlyChecks) {
+                String state = move.source() + " is read-only, so a cut-over has begun or the addresses are swapped";
+                if (onlyChecks || !isConfirmed(state + ". Complete the cut-over to " + move.successor() + "?")) {
                     console.line(
-                            "problem: %s has already been demoted; omit --check to complete the migration",
-                            move.source());
+                            "problem: %s; to complete it, give the same addresses as before and --cut-over", state);
                     return ExitStatus.PROBLEM_FOUND;
                 }
                 if (uninterrupted(cutOver::resume)) {
@@ -154,7 +154,7 @@ public final class MigrateTool implements Callable<Integer> {
         new Copy(move, console).run();
         console.line("%s has caught up", move.successor());
         move.close(); // idle connections could time out
-        if (!cutsOver && !isConfirmed(move)) {
+        if (!isConfirmed("Cut over now? " + move.source() + " will refuse writes from then on.")) {
             console.line("%s is still the primary; to switch, repeat this command with --cut-over", move.source());
             return ExitStatus.SUCCESS;
         }
@@ -205,11 +205,11 @@ public final class MigrateTool implements Callable<Integer> {
         }
     }
 
-    private boolean isConfirmed(Move move) throws IOException {
-        if (terminal == null) {
-            return false;
+    private boolean isConfirmed(String question) throws IOException {
+        if (cutsOver || terminal == null) {
+            return cutsOver;
         }
-        console.messages().print("Cut over now? " + move.source() + " will refuse writes from then on. [y/N] ");
+        console.messages().print(question + " [y/N] ");
         console.messages().flush();
         String answer = new BufferedReader(new InputStreamReader(terminal, UTF_8)).readLine();
         return answer != null && answer.strip().matches("(?i)y|yes");

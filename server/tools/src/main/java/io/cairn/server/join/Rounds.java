@@ -35,7 +35,7 @@ final class Rounds {
 
     /** @param stepMillis the first pause between rounds, and the amount by which it grows */
     Rounds(long timeoutSeconds, long stepMillis) {
- this.stepMillis = stepMillis;
+        this.stepMillis = stepMillis;
         this.timeoutSeconds = timeoutSeconds;
     }
 

@@ -19,7 +19,6 @@ import io.cairn.server.session.Session;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.BitSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

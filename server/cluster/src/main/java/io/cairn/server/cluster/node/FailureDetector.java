@@ -57,7 +57,8 @@ final class FailureDetector {
      * if it ends before they could have elected a successor.
      */
     void groupCreated() {
-        formingUntilMillis = ports.nowMillis() + Math.min(MAX_REJOIN_MILLIS, ports.settings().timeoutMillis());
+        formingUntilMillis =
+                ports.nowMillis() + Math.min(MAX_REJOIN_MILLIS, ports.settings().timeoutMillis());
     }
 
     /** Records whether this node has stopped responding on the bus. */
@@ -249,8 +250,8 @@ final class FailureDetector {
                 : voters == 0 || reachable > voters / 2;
         if (isSilent || !hasMajority) {
             if (isSilent || now >= formingUntilMillis) {
-partitionedMillis = now;
-}
+                partitionedMillis = now;
+            }
             return State.MINORITY;
         }
         if (voters == 0 || (covered < Topology.SLOTS && ports.settings().needsFullCoverage())) {

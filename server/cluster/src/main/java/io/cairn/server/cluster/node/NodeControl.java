@@ -1,9 +1,9 @@
 package io.cairn.server.cluster.node;
 
-import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.ClusterControl;
+import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.Liveness;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
