@@ -96,6 +96,7 @@ record IndexCosts(Testbed testbed) {
                     keys,
                     (sequence, random) ->
                             Traffic.command("HSET", ascii("text:" + sequence), ascii("v"), embeddings.next(random)));
+            testbed.warmUp(node, EXPIRERS, expire);
             client.call("FT.CREATE texts PREFIX 1 text: SCHEMA v VECTOR FLAT 6 TYPE FLOAT32 DISTANCE_METRIC COSINE DIM "
                     + DIMENSIONS);
             client.awaitReady("texts", keys);
@@ -103,7 +104,6 @@ record IndexCosts(Testbed testbed) {
             Measurement indexed =
                     testbed.print("with an index", node.measure(EXPIRERS, testbed.options().seconds, expire));
             client.call("FT.DROPINDEX texts");
-            testbed.warmUp(node, EXPIRERS, expire);
             Measurement plain =
                     testbed.print("without an index", node.measure(EXPIRERS, testbed.options().seconds, expire));
             testbed.print("ratio of EXPIRE rates", "%.2f", indexed.perSecond() / plain.perSecond());
