@@ -202,7 +202,7 @@ final class IndexRecoveryIT {
         IndexDefinition definition =
                 IndexDefinitions.all(node.server().context().keyspace().store()).get(0);
         node.stop();
-        setCommitFormat(Files.move(current, current.resolveSibling(IndexDirectories.name(definition, 1))), 1);
+        setCommitFormat(Files.move(current, current.resolveSibling(Index.id(definition, 1))), 1);
 
         node.start("--min-free-disk-bytes", Long.toString(1L << 60)); // which pauses the build
         docs.text("DEL", "doc:0");

@@ -5,7 +5,9 @@ import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.command.CommandException;
+import io.cairn.server.search.lucene.Layout;
 import io.cairn.server.search.schema.Schema;
+import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
@@ -41,6 +43,7 @@ public final class Index {
         UNSUPPORTED
     }
 
+    private static final int ID_BYTES = 16;
     private static final int MAX_RETRY_SECONDS = 64;
     private static final long FORGET_FAILURES_NANOS = TimeUnit.MINUTES.toNanos(10);
 
@@ -69,7 +72,7 @@ public final class Index {
     /** {@code format} is the version in which the files were first written. */
     Index(IndexDefinition definition, int format, Clock clock) {
         this.definition = definition;
-        this.id = IndexDirectories.name(definition, format);
+        this.id = id(definition, format);
         this.clock = clock;
         closedNanos = clock.monotonicNanos();
         retryNanos = closedNanos;
@@ -205,6 +208,11 @@ public final class Index {
 
     IndexDefinition definition() {
         return definition;
+    }
+
+    static String id(IndexDefinition definition, int format) {
+        String named = ByteText.of(definition.encode()) + (format == 1 ? "" : Integer.toString(format));
+        return HexFormat.of().formatHex(Layout.sha256(ByteText.bytes(named)), 0, ID_BYTES);
     }
 
     /** Returns the name of the directory. */

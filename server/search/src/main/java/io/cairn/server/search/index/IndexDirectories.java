@@ -1,17 +1,14 @@
 package io.cairn.server.search.index;
 
-import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.search.lucene.CommitPoint;
-import io.cairn.server.search.lucene.Layout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -28,17 +25,11 @@ import org.slf4j.LoggerFactory;
  */
 final class IndexDirectories {
     private static final Logger LOG = LoggerFactory.getLogger(IndexDirectories.class);
-    private static final int NAME_BYTES = 16;
 
     private final Path directory;
 
     IndexDirectories(Path parent) {
         this.directory = parent;
-    }
-
-    static String name(IndexDefinition definition, int format) {
-        String named = ByteText.of(definition.encode()) + (format == 1 ? "" : Integer.toString(format));
-        return HexFormat.of().formatHex(Layout.sha256(ByteText.bytes(named)), 0, NAME_BYTES);
     }
 
     Path of(Index index) {
@@ -50,7 +41,7 @@ final class IndexDirectories {
     Index findPredecessor(Index index, Clock clock) {
         for (IndexDefinition former : index.definition().history()) {
             for (int format = 1; format <= CommitPoint.FORMAT; format++) {
-                String name = name(former, format);
+                String name = Index.id(former, format);
                 if (!name.equals(index.id()) && Files.isDirectory(directory.resolve(name))) {
                     return new Index(former, format, clock);
                 }
