@@ -35,7 +35,7 @@ public interface RdbEvents {
                 .warn("key of an unsupported type skipped type=\"{}\" db={} key={}", type, db, KeyText.of(key));
     }
 
-    /** Data that an unknown module keeps outside of keys was skipped, such as the indexes of Valkey Search. */
+    /** Data that a module keeps outside of keys was skipped, because the module or its encoding is unknown. */
     default void unsupportedModuleData(String type, long bytes) {
         LoggerFactory.getLogger(RdbEvents.class)
                 .warn("auxiliary data of an unsupported module skipped type={} bytes={}", type, bytes);

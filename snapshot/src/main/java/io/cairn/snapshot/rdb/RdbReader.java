@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -395,10 +396,14 @@ public final class RdbReader {
         source.number();
         if (module.name().equals(ValueType.INDEX.typeName())) {
             ModuleFields fields = new ModuleFields(source, module.version());
-            for (IndexDefinition index : SearchReader.read(fields)) {
+            List<IndexDefinition> indexes = SearchReader.read(fields);
+            for (IndexDefinition index : indexes) {
                 index(sink, index);
             }
             fields.skip();
+            if (indexes.stream().anyMatch(SearchReader::isUnreadable)) {
+                events.unsupportedModuleData(module.name() + " (some or all search indexes)", source.position() - from);
+            }
             return;
         }
         skipTagged();

@@ -55,6 +55,11 @@ final class SearchReader {
         return all;
     }
 
+    /** Whether a definition stands for one that could not be read, and for all that followed it. */
+    static boolean isUnreadable(IndexDefinition index) {
+        return index.arguments().equals(List.of(UNREADABLE));
+    }
+
     private IndexDefinition index(String name) throws IOException {
         if (fields.version() < SearchCodes.OLDEST_VERSION || fields.version() > SearchCodes.NEWEST_VERSION) {
             throw new ModuleValue.InvalidException("unsupported encoding version");

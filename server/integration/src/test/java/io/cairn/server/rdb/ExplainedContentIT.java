@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
+import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamId;
@@ -19,6 +20,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -165,6 +167,17 @@ final class ExplainedContentIT {
         assertEquals(graphBytes, with.get("graph_bytes").getAsLong());
         long without = estimate(List.of()).get("disk_to_provide_bytes").getAsLong();
         assertTrue(with.get("disk_to_provide_bytes").getAsLong() > without + graphBytes, with::toString);
+    }
+
+    @Test
+    void saysThatUnreadableIndexesWereNotCompared() throws IOException {
+        byte[] bytes = Files.readAllBytes(save(file -> file.indexesForRedis(index("SCHEMA title TEXT"))));
+        int moduleId = ByteText.of(bytes).indexOf("\u00f7\u0081") + 2;
+        bytes[moduleId + Long.BYTES - 1] = 99; // the encoding version
+        Arrays.fill(bytes, bytes.length - Long.BYTES, bytes.length, (byte) 0); // no checksum
+        Path newer = Files.write(directory.resolve("newer.rdb"), bytes);
+        String messages = CommandRun.of("rdb", "diff", newer, newer).exited(0).messages();
+        assertTrue(messages.contains("some or all search indexes"), messages);
     }
 
     @Test

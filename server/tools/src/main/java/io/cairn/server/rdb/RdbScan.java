@@ -48,8 +48,7 @@ final class RdbScan {
         RdbEvents events = new RdbEvents() {
             @Override
             public void unsupportedModuleData(String type, long bytes) {
-                console.say(
-                        "ignoring " + bytes + " bytes of auxiliary data of the unknown module " + type + " in " + file);
+                console.say("ignoring unreadable auxiliary data of the module " + type + " in " + file);
             }
         };
         read(file, sink, events, OPTIONS, console);
