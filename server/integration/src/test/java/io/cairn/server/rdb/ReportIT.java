@@ -188,6 +188,8 @@ final class ReportIT {
                 RespClient client = new RespClient(server.port())) {
             client.succeed("GET", "k:1");
             assertEquals(expected, contents(report("--json", "-p", server.port())));
+            // These tasks read blocks in every round, so a slow report would always overlap one.
+            List.of("janitor", "garbage").forEach(server.scheduler()::hold);
             // The background work after a start reads blocks too, but it ends.
             Await.await("a report without any lookup in the caches", () -> {
                 List<String> before = cacheCounters(client);
