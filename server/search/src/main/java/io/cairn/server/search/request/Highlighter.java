@@ -76,9 +76,21 @@ final class Highlighter {
         }
         if (matches.isEmpty()) {
             long words = Math.min(text.length(), (long) summary.fragments() * summary.words() + 1);
-            return ByteText.bytes(withSingleSpaces(text.substring(0, endBefore(text, 0, WORD_BYTES * words))));
+            return ByteText.bytes(withSingleSpaces(beginning(text, WORD_BYTES * words)));
         }
         return ByteText.bytes(summarize(text, best(matches, summary.fragments()), tags, summary));
+    }
+
+    /** A text without separators, such as a Japanese one, is cut between two characters. */
+    private static String beginning(String text, long maxBytes) {
+        int end = endBefore(text, 0, maxBytes);
+        if (end == 0 && maxBytes < text.length()) {
+            end = (int) maxBytes;
+            while (end > 0 && (text.charAt(end) & 0xC0) == 0x80) {
+                end--;
+            }
+        }
+        return text.substring(0, end);
     }
 
     private List<Match> matches(Field field, String text, Runnable reserveOne) {

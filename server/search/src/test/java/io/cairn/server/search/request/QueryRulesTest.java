@@ -3,7 +3,9 @@ package io.cairn.server.search.request;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.entry.ByteText;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -140,6 +142,14 @@ final class QueryRulesTest extends SearchNode {
     }
 
     @Test
+    void summarizesATextWithoutSeparators() throws IOException {
+        String letter = ByteText.of("山".getBytes(StandardCharsets.UTF_8));
+        create("i SCHEMA t TEXT");
+        succeed("HSET k t ?", "x" + letter.repeat(9));
+        assertEquals("[1, k, [t, x" + letter.repeat(3) + "]]", text("FT.SEARCH i * SUMMARIZE FRAGS 1 LEN 1"));
+    }
+
+    @Test
     void limitsTheDistanceAndOrderOfWords() throws IOException {
         create("i SCHEMA t TEXT u TEXT g TAG");
         String writes = """
@@ -235,6 +245,7 @@ final class QueryRulesTest extends SearchNode {
             FT.SEARCH i * HIGHLIGHT FIELDS 1 x # -Property `x` is not in schema
             FT.SEARCH i * SLOP -2 # -Bad arguments for SLOP: Value is outside acceptable bounds
             FT.SEARCH i hut=>{$inorder:2} # -Invalid value (2) for `inorder`
+            FT.SEARCH i `hut ((old -red)|new)` SLOP 0 # -ERR SLOP or INORDER around an alternative that mixes words with other conditions is not supported
             FT.SEARCH i * EXPLAINSCORE # -ERR EXPLAINSCORE is not supported
             """);
         assertEquals("[+i]", text("FT._LIST"));
