@@ -181,7 +181,7 @@ final class ExpressionParser {
         if (value == null) {
             throw SearchErrors.of("No such parameter `" + name + "`");
         }
-        return Functions.limited(value);
+        return Texts.limited(value);
     }
 
     private Expression named() {

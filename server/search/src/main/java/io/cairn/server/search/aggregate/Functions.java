@@ -14,25 +14,12 @@ import org.jspecify.annotations.Nullable;
 final class Functions {
     static final int MAX_MATCHED_TERMS = 100;
 
-    /** The longest string that an expression builds or converts, so that one evaluation takes little time and heap. */
-    private static final int MAX_TEXT_BYTES = 64 << 10;
-
     private final String name;
     private final List<Expression> arguments;
 
     private Functions(String name, List<Expression> arguments) {
         this.name = name;
         this.arguments = arguments;
-    }
-
-    /** Returns the text, or throws the error reply if it is too long for an expression. */
-    static <T extends CharSequence> T limited(T text) {
-        if (text.length() > MAX_TEXT_BYTES) {
-            throw SearchErrors.of(
-                    "A parameter of an expression, and a string that a function builds or splits, are limited to "
-                            + MAX_TEXT_BYTES + " bytes");
-        }
-        return text;
     }
 
     /** Returns the call of a function whose name is in lower case. */
@@ -50,8 +37,8 @@ final class Functions {
             case "log" -> ofNumber(Math::log);
             case "log2" -> ofNumber(number -> Math.log(number) / Math.log(2));
 
-            case "lower" -> ofOne(value -> value instanceof String text ? Analyzer.lower(limited(text)) : null);
-            case "upper" -> ofOne(value -> value instanceof String text ? Texts.upper(limited(text)) : null);
+            case "lower" -> ofOne(value -> value instanceof String text ? Analyzer.lower(Texts.limited(text)) : null);
+            case "upper" -> ofOne(value -> value instanceof String text ? Texts.upper(Texts.limited(text)) : null);
             case "strlen" ->
                 ofOne(value -> value == null
                         ? null
@@ -59,16 +46,17 @@ final class Functions {
             case "to_number" -> ofOne(Values::number);
             case "to_str" -> ofOne(value -> value == null ? "" : Values.text(value));
             case "startswith" -> taking(2, 2, row -> Values.of(text(0, row).startsWith(text(1, row))));
-            case "contains" -> taking(2, 2, row -> (double) Texts.occurrences(text(0, row), limited(text(1, row))));
+            case "contains" ->
+                taking(2, 2, row -> (double) Texts.occurrences(text(0, row), Texts.limited(text(1, row))));
             case "substr" ->
-                taking(3, 3, row -> limited(Texts.substring(text(0, row), integer(1, row), integer(2, row))));
+                taking(3, 3, row -> Texts.limited(Texts.substring(text(0, row), integer(1, row), integer(2, row))));
             case "split" ->
-                taking(1, 3, row -> Texts.split(limited(text(0, row)), textOr(",", 1, row), textOr(" ", 2, row)));
+                taking(1, 3, row -> Texts.split(Texts.limited(text(0, row)), textOr(",", 1, row), textOr(" ", 2, row)));
             case "format" ->
                 taking(
                         1,
                         Integer.MAX_VALUE,
-                        row -> Texts.format(limited(text(0, row)), arguments.listIterator(1), row));
+                        row -> Texts.format(Texts.limited(text(0, row)), arguments.listIterator(1), row));
             case "matched_terms" -> taking(0, 1, this::matchedTerms);
 
             case "minute" -> ofTime(time -> time.truncatedTo(ChronoUnit.MINUTES).toEpochSecond());
@@ -123,7 +111,7 @@ final class Functions {
     }
 
     private String textOr(String absent, int index, Row row) {
-        return index < arguments.size() ? limited(text(index, row)) : absent;
+        return index < arguments.size() ? Texts.limited(text(index, row)) : absent;
     }
 
     private int integer(int index, Row row) {

@@ -13,7 +13,20 @@ final class Texts {
     /** Redis silently drops any further elements. */
     private static final int MAX_ELEMENTS = 1024;
 
+    /** The longest string that an expression builds or converts, so that one evaluation takes little time and heap. */
+    private static final int MAX_TEXT_BYTES = 64 << 10;
+
     private Texts() {}
+
+    /** Returns the text, or throws the error reply if it is too long for an expression. */
+    static <T extends CharSequence> T limited(T text) {
+        if (text.length() > MAX_TEXT_BYTES) {
+            throw SearchErrors.of(
+                    "A parameter of an expression, and a string that a function builds or splits, are limited to "
+                            + MAX_TEXT_BYTES + " bytes");
+        }
+        return text;
+    }
 
     static String upper(String text) {
         int[] letters =
@@ -96,9 +109,9 @@ final class Texts {
                 throw SearchErrors.of("Not enough arguments for format");
             } else {
                 Object value = arguments.next().of(row);
-                Functions.limited(result.append(value == null ? "(null)" : Functions.limited(Values.text(value))));
+                limited(result.append(value == null ? "(null)" : limited(Values.text(value))));
             }
         }
-        return Functions.limited(result.append(pattern, at, pattern.length())).toString();
+        return limited(result.append(pattern, at, pattern.length())).toString();
     }
 }

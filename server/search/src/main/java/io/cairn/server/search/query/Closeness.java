@@ -1,6 +1,5 @@
 package io.cairn.server.search.query;
 
-import io.cairn.server.search.schema.SearchErrors;
 import java.util.List;
 
 /**
@@ -15,36 +14,6 @@ public record Closeness(int slop, boolean isOrdered) {
     public static final Closeness ANY = new Closeness(-1, false);
 
     static final Closeness PHRASE = new Closeness(0, true);
-
-    /** Returns the intersection of conditions whose words must be this close. */
-    Condition of(List<Condition> parts) {
-        Condition.And all = new Condition.And(parts);
-        if (equals(ANY) || parts.stream().filter(Closeness::hasWords).count() < 2) {
-            return all;
-        }
-        requireDecidable(all, false);
-        return new Condition.Close(all, this);
-    }
-
-    /** The words of an alternative count only if it matches, which {@link Positions} can tell only from words. */
-    private static void requireDecidable(Condition condition, boolean isAlternative) {
-        if (condition instanceof Condition.And and) {
-            and.parts().forEach(part -> requireDecidable(part, isAlternative));
-        } else if (condition instanceof Condition.Close close) {
-            requireDecidable(close.all(), isAlternative);
-        } else if (condition instanceof Condition.Or or) {
-            or.parts().forEach(part -> requireDecidable(part, isAlternative || hasWords(part)));
-        } else if (condition instanceof Condition.Weighted weighted) {
-            requireDecidable(weighted.part(), isAlternative || (weighted.isOptional() && hasWords(weighted)));
-        } else if (isAlternative && !hasWords(condition)) {
-            throw SearchErrors.unsupported(
-                    "SLOP or INORDER around an alternative that mixes words with other conditions");
-        }
-    }
-
-    private static boolean hasWords(Condition part) {
-        return Keyword.of(part).stream().anyMatch(keyword -> keyword.terms().isText());
-    }
 
     /** Returns whether one position can be chosen from each of several sorted arrays, none of which is empty. */
     boolean admits(List<long[]> parts, Runnable step) {

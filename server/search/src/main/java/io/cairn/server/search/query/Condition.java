@@ -6,11 +6,14 @@ import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Field;
 import io.cairn.server.search.schema.Place;
 import io.cairn.server.search.schema.Words;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node of a parsed query. {@link #matches} defines its meaning, which the translation for Lucene must preserve.
@@ -64,7 +67,44 @@ public sealed interface Condition {
     record Close(And all, Closeness closeness) implements Composite {
         @Override
         public boolean matches(Document document, Runnable check) {
-            return all.matches(document, check) && Positions.of(document, check).satisfy(this);
+            return all.matches(document, check)
+                    && isSatisfied(new Positions<OnTerms>(
+                            (terms, position) -> {
+                                check.run();
+                                terms.eachPosition(document, position);
+                            },
+                            check));
+        }
+
+        /** Returns whether the words are close enough. The caller must test the conditions on other fields. */
+        public boolean isSatisfied(Positions<OnTerms> positions) {
+            return find(this, positions) != null;
+        }
+
+        private static long @Nullable [] find(Condition condition, Positions<OnTerms> in) {
+            if (condition instanceof OnTerms terms && terms.isText()) {
+                return in.of(terms);
+            } else if (condition instanceof Close close) {
+                return in.all(findEach(close.all().parts(), in), close.closeness());
+            } else if (condition instanceof And and) {
+                return in.all(findEach(and.parts(), in), Closeness.ANY);
+            } else if (condition instanceof Phrase phrase) {
+                return in.all(findEach(phrase.parts(), in), Closeness.PHRASE);
+            } else if (condition instanceof Or or) {
+                return in.any(findEach(or.parts(), in));
+            } else if (condition instanceof Weighted weighted) {
+                long[] positions = find(weighted.part(), in);
+                return positions == null && weighted.isOptional() ? Positions.UNCONSTRAINED : positions;
+            }
+            return Positions.UNCONSTRAINED;
+        }
+
+        private static List<long @Nullable []> findEach(List<Condition> parts, Positions<OnTerms> in) {
+            List<long @Nullable []> found = new ArrayList<>();
+            for (Condition part : parts) {
+                found.add(find(part, in));
+            }
+            return found;
         }
     }
 
@@ -120,6 +160,18 @@ public sealed interface Condition {
                 }
             }
             return found;
+        }
+
+        /** Passes on the field and position of each accepted term. */
+        default void eachPosition(Document document, ObjIntConsumer<Field> position) {
+            for (Field field : fields()) {
+                Words words = document.words(field);
+                for (int i = 0; i < words.size(); i++) {
+                    if (accepts(field, words, i)) {
+                        position.accept(field, words.position(i));
+                    }
+                }
+            }
         }
 
         /** Returns how many terms of a field are accepted. */

@@ -99,7 +99,11 @@ public final class QueryParser {
         return combine(
                 part,
                 () -> in.peek() != QueryScanner.END && (")|=" + endsAt).indexOf(in.peek()) < 0,
-                options.closeness()::of);
+                this::intersection);
+    }
+
+    private Condition intersection(List<Condition> parts) {
+        return Intersections.of(parts, options.closeness());
     }
 
     private static @Nullable Condition combine(
@@ -159,7 +163,7 @@ public final class QueryParser {
         if (in.isModern() || !terms.hasPlainWord()) {
             return terms.text(scope);
         }
-        return combine(() -> terms.text(scope), () -> terms.hasPlainWord() && count(), options.closeness()::of);
+        return combine(() -> terms.text(scope), () -> terms.hasPlainWord() && count(), this::intersection);
     }
 
     private boolean count() {
@@ -358,7 +362,7 @@ public final class QueryParser {
                     Objects.requireNonNull(withCloseness(weighted.part(), closeness)), weighted.weight(), false);
         }
         Condition plain = element instanceof Condition.Close close ? close.all() : element;
-        return plain instanceof Condition.And and ? closeness.of(and.parts()) : element;
+        return plain instanceof Condition.And and ? Intersections.of(and.parts(), closeness) : element;
     }
 
     /** Parses {@code =>{$name: value; ...}}, if it follows. */

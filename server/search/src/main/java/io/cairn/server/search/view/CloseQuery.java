@@ -57,13 +57,13 @@ final class CloseQuery extends SegmentQuery {
             occurrences.put(keyword.getKey(), new Occurrences(segment, keyword.getValue(), PostingsEnum.POSITIONS));
         }
         DocIdSetIterator docs = DocIdSetIterator.all(segment.maxDoc());
-        Positions.Source source =
+        Positions.Source<Condition.OnTerms> source =
                 (terms, position) -> read(Objects.requireNonNull(occurrences.get(terms)), docs.docID(), position);
         return new ConstantScoreScorer(weight, 0, ScoreMode.COMPLETE_NO_SCORES, new TwoPhaseIterator(docs) {
             @Override
             public boolean matches() {
                 deadline.step();
-                return new Positions(source, deadline::check).satisfy(close);
+                return close.isSatisfied(new Positions<>(source, deadline::check));
             }
 
             @Override
