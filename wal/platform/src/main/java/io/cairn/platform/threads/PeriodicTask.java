@@ -1,5 +1,7 @@
 package io.cairn.platform.threads;
 
+import io.cairn.platform.time.Clock;
+import java.util.Collection;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -16,7 +18,9 @@ import java.util.function.LongSupplier;
 public final class PeriodicTask {
     private static final long PENDING_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    private final TaskScheduler scheduler;
+    private final Clock clock;
+    private final Collection<PeriodicTask> running;
+    private final BooleanSupplier isHeld;
     private final String name;
     private final LongSupplier delayMillis;
     private final BooleanSupplier round;
@@ -33,8 +37,17 @@ public final class PeriodicTask {
     private boolean hasMore;
     private boolean terminated;
 
-    PeriodicTask(TaskScheduler scheduler, String name, LongSupplier delayMillis, BooleanSupplier round) {
-        this.scheduler = scheduler;
+    /** The task is in the thread-safe collection {@code running} for as long as its thread runs. */
+    PeriodicTask(
+            Clock clock,
+            Collection<PeriodicTask> running,
+            BooleanSupplier isHeld,
+            String name,
+            LongSupplier delayMillis,
+            BooleanSupplier round) {
+        this.clock = clock;
+        this.running = running;
+        this.isHeld = isHeld;
         this.name = name;
         this.delayMillis = delayMillis;
         this.round = round;
@@ -63,7 +76,7 @@ public final class PeriodicTask {
 
     private synchronized void startThread() {
         thread.start();
-        scheduler.add(this); // the thread needs the monitor to begin a round or to remove the task
+        running.add(this); // the thread needs the monitor to begin a round or to remove the task
     }
 
     /** Returns whether the thread has started and has not terminated. */
@@ -93,7 +106,7 @@ public final class PeriodicTask {
     private void run() {
         try {
             while (!stopped) {
-                long leftNanos = woken ? 0 : dueNanos - scheduler.nanos();
+                long leftNanos = woken ? 0 : dueNanos - clock.monotonicNanos();
                 if (beginRound(leftNanos <= 0)) {
                     Stalls.point();
                     finishRound(round.getAsBoolean());
@@ -109,7 +122,7 @@ public final class PeriodicTask {
     }
 
     private synchronized boolean beginRound(boolean isDue) {
-        boolean begins = requestedRound > startedRound || (isDue && !scheduler.isHeld(name));
+        boolean begins = requestedRound > startedRound || (isDue && !isHeld.getAsBoolean());
         if (begins) {
             startedRound++;
             woken = false;
@@ -131,12 +144,12 @@ public final class PeriodicTask {
     }
 
     private void delay() {
-        dueNanos = scheduler.nanos() + TimeUnit.MILLISECONDS.toNanos(delayMillis.getAsLong());
+        dueNanos = clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(delayMillis.getAsLong());
     }
 
     private synchronized void terminate() {
         terminated = true;
-        scheduler.remove(this);
+        running.remove(this);
         notifyAll();
     }
 

@@ -51,7 +51,7 @@ public final class TaskScheduler {
      * @param round does a bounded amount of work and returns whether the next round should start immediately
      */
     public PeriodicTask task(String name, LongSupplier delayMillis, BooleanSupplier round) {
-        return new PeriodicTask(this, name, delayMillis, round);
+        return new PeriodicTask(clock, running, () -> isHeld(name), name, delayMillis, round);
     }
 
     /** Creates a task with a fixed delay after every round. */
@@ -113,19 +113,7 @@ public final class TaskScheduler {
         return tasks;
     }
 
-    long nanos() {
-        return clock.monotonicNanos();
-    }
-
-    boolean isHeld(String name) {
+    private boolean isHeld(String name) {
         return !holds.isEmpty() && holds.stream().anyMatch(hold -> hold.name.equals(name));
-    }
-
-    void add(PeriodicTask task) {
-        running.add(task);
-    }
-
-    void remove(PeriodicTask task) {
-        running.remove(task);
     }
 }
