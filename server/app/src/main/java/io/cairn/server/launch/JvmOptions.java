@@ -29,6 +29,7 @@ record JvmOptions(int java, CustomOptions custom) {
     private static final long MIN_YOUNG_MB = 32;
     private static final long MAX_YOUNG_MB = 512;
     private static final long YOUNG_MB_PER_CPU = 16;
+    private static final long TINY_HEAP_MB = 48;
     private static final long MIN_FIXED_HEAP_MB = 768;
     private static final long BESIDE_CUSTOM_HEAP_MB = 192;
     private static final long SMALL_HEAP_BYTES = 256 << 20;
@@ -118,6 +119,11 @@ record JvmOptions(int java, CustomOptions custom) {
                 || custom.sizesYoungGeneration()
                 || youngMb == 0
                 || (initialMb > 0 && initialMb <= youngMb)) {
+            return options;
+        }
+        if (isServer && heapMb < TINY_HEAP_MB) {
+            // The survivor spaces would otherwise grow to two ninths of the heap, and the heap budget needs that room.
+            options.addAll(List.of("-Xmn" + heapMb / 4 + "m", "-XX:MinSurvivorRatio=8"));
             return options;
         }
         options.add("-Xmn" + youngMb + "m");
