@@ -837,6 +837,23 @@ java.util.Date#&lt;init&gt;()
             </configuration>
           </execution>
           <execution>
+            <id>heap-size</id>
+            <phase>process-classes</phase>
+            <goals>
+              <goal>check</goal>
+            </goals>
+            <configuration>
+              <excludes>
+                <exclude>io/cairn/platform/heap/**</exclude>
+                <exclude>io/cairn/bench/**</exclude>
+              </excludes>
+              <signatures>
+@defaultMessage Declare the share in io.cairn.platform.heap.HeapLimit
+java.lang.Runtime#maxMemory()
+              </signatures>
+            </configuration>
+          </execution>
+          <execution>
             <id>system-out</id>
             <phase>process-classes</phase>
             <goals>

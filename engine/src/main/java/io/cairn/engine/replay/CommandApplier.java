@@ -18,6 +18,7 @@ import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.platform.heap.HeapAccount;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.wal.WalIdentity;
 import java.nio.ByteBuffer;
@@ -277,12 +278,20 @@ public final class CommandApplier {
             if (applied > committed) {
                 commit(lastMillis);
             }
-            heap.reserve(bytes, lookahead != null && !batch.isExclusive()); // without a WAL, this is the link's thread
+            heap.reserve(bytes, heapWaitMillis(batch.isExclusive()));
         }
     }
 
     private void reserveForChanges(long changedBytes) {
-        heap.reserve(unitBytes + changedBytes, false);
+        heap.reserve(unitBytes + changedBytes, heapWaitMillis(true));
+    }
+
+    /** Without a log to read from, this is the thread of the replication link, which would time out. */
+    private long heapWaitMillis(boolean holdsLocks) {
+        if (lookahead == null) {
+            return 0;
+        }
+        return holdsLocks ? UnitHeap.SHORT_WAIT_MILLIS : HeapAccount.CLAIM_MILLIS;
     }
 
     /** Returns the heap that the current unit may still use. A primary must replay whatever it has accepted. */

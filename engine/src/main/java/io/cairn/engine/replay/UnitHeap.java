@@ -27,7 +27,7 @@ final class UnitHeap {
     static final long MAX_BYTES = HeapLimit.APPLIER.bytes(Math.max(MIN_HEAP_BYTES, HeapLimit.heapBytes() - LINK_BYTES));
 
     /** The wait of a thread that others depend on, possibly the very clients that hold the budget. */
-    private static final long SHORT_WAIT_MILLIS = 1_000;
+    static final long SHORT_WAIT_MILLIS = 1_000;
 
     private final HeapAccount account = HeapBudget.PROCESS.open(HeapLimit.APPLIER);
     private long reservedBytes;
@@ -43,12 +43,11 @@ final class UnitHeap {
     }
 
     /** Raises the reservation to the given size. */
-    void reserve(long bytes, boolean mayWaitLong) {
+    void reserve(long bytes, long waitMillis) {
         if (bytes > reservedBytes) {
             reservedBytes = bytes;
             long totalBytes = Math.min(bytes, MAX_BYTES);
-            if (isOverdrawn
-                    || !account.awaitResize(totalBytes, mayWaitLong ? HeapAccount.CLAIM_MILLIS : SHORT_WAIT_MILLIS)) {
+            if (isOverdrawn || !account.awaitResize(totalBytes, waitMillis)) {
                 isOverdrawn = true;
                 account.resize(totalBytes);
             }

@@ -36,7 +36,6 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
     private static final long MIN_POOL_BYTES = 16 * MIB;
     private static final long MAX_WRITE_BUFFER_BYTES = 160 * MIB;
     private static final int HEAP_PERCENT = 30;
-    private static final long SERVER_HEAP_BYTES = 16 * MIB;
 
     /** What a container keeps at least for the page cache, and for bursts before the row cache has yielded. */
     private static final long MIN_SPARE_BYTES = 96 * MIB;
@@ -140,11 +139,6 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
     /** The size of the block cache for a store whose filters and indexes need all they can get. */
     long maxBlockCacheBytes() {
         return poolBytes / 3 * 2;
-    }
-
-    /** The maximum heap less the server's fixed overhead. Clients, search and the range cache get fractions of it. */
-    public static long spareHeapBytes() {
-        return Math.max(SERVER_HEAP_BYTES, HeapLimit.heapBytes() - SERVER_HEAP_BYTES);
     }
 
     /** The largest in-memory dataset that leaves this JVM enough heap for requests, replies and garbage. */

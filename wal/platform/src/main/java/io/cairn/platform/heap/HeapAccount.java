@@ -57,8 +57,9 @@ public final class HeapAccount implements AutoCloseable {
     }
 
     /**
-     * Waits until the reservation can be changed, or the account is closed. There is a timeout because the holders of
-     * the budget may be waiting for the caller's work. Work that must proceed then calls {@link #resize}.
+     * Waits at the front of the queue until the reservation can be changed, or the account is closed. There is a timeout
+     * because the holders of the budget may be waiting for the caller's work.
+     * Work that must proceed then calls {@link #resize}.
      *
      * @return false after the timeout, which is in real time, or if the thread is interrupted
      */
@@ -74,7 +75,7 @@ public final class HeapAccount implements AutoCloseable {
     }
 
     /**
-     * Like {@link #awaitResize}, for a caller that must not block. If it returns false, the account keeps its position
+     * Requests a change at the end of the queue, without blocking. If it returns false, the account keeps its position
      * in the queue, and the caller must repeat the request periodically or {@linkplain #withdraw withdraw} it.
      *
      * @param isBlocked whether the consumer releases nothing until the request is granted
@@ -92,8 +93,8 @@ public final class HeapAccount implements AutoCloseable {
 
     /** Returns why a stored object was refused, for an error reply. */
     public String storedLimitText() {
-        return "scripts, function libraries, ACL users and search cursors together may take at most "
-                + budget.maxStoredBytes() + " bytes of the heap";
+        return "scripts, function libraries, search cursors and ACL users may take at most " + budget.maxStoredBytes()
+                + " bytes of the heap together";
     }
 
     private boolean isSignificant(long totalBytes) {

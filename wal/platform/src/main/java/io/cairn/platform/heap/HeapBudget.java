@@ -10,14 +10,15 @@ import java.util.concurrent.TimeUnit;
  * The part of the heap from which all large consumers reserve. All servers in a JVM share {@link #PROCESS}.
  *
  * <ul>
- *   <li>A reservation is granted if it fits beside all others and beside the requests that have waited longer.
+ *   <li>A reservation is granted if it fits beside all others and beside the requests that wait ahead of it.
  *   <li>A consumer is <em>blocked</em> if it releases nothing until its request is granted. One blocked consumer at a
  *       time may exceed the budget: up to 3/4 of the spare heap, or by any amount if waiting cannot help,
  *       because the other consumers are blocked too or hold little. A consumer that is alone is therefore limited only
  *       by its {@link HeapLimit}, and waiting for the budget alone cannot deadlock.
  *   <li>Stored objects, such as scripts and users, grow in small steps, and no load makes them fail. Together they are
  *       limited to a quarter of the spare heap, but each kind can always have an eighth of its own limit.
- *   <li>Work that must proceed, such as applying the WAL, may overdraw the budget. The others then wait for it.
+ *   <li>Work that must proceed, such as applying the WAL, waits at the front of the queue, and may overdraw the
+ *       budget. The others then wait for it.
  * </ul>
  *
  * <p>The monitor of the budget is taken last, and no code of a consumer runs under it.
@@ -34,7 +35,7 @@ public final class HeapBudget {
     private final long littleBytes;
 
     // Guarded by this.
-    private final List<HeapAccount> waiting = new ArrayList<>(); // in order of arrival
+    private final List<HeapAccount> waiting = new ArrayList<>(); // in the order of service
     private final long[] bytesByConsumer = new long[HeapLimit.values().length];
     private long reservedBytes;
     private long temporaryBytes;
@@ -115,7 +116,11 @@ public final class HeapBudget {
 
     private boolean fits(HeapAccount account, long bytes) {
         if (account.consumer.kind() == Kind.STORED) {
-            return storedBytes - account.bytes + bytes <= maxStoredBytes() || bytes <= account.limitBytes() / 8;
+            // The scripts of EVAL displace nothing else. They are evicted when the next one does not fit.
+            long evictableBytes =
+                    account.consumer == HeapLimit.EVALUATED_SCRIPTS ? 0 : reservedBytes(HeapLimit.EVALUATED_SCRIPTS);
+            return storedBytes - evictableBytes - account.bytes + bytes <= maxStoredBytes()
+                    || bytes <= account.limitBytes() / 8;
         }
         long otherBytes = reservedBytes - account.bytes + wantedBefore(account);
         boolean isAlone = otherBytes <= littleBytes / 8;
@@ -153,6 +158,10 @@ public final class HeapBudget {
     private boolean mayExceed(HeapAccount account) {
         HeapAccount next = null;
         long releasableBytes = temporaryBytes;
+        if (account.consumer
+                == HeapLimit.CLIENTS) { // these two can take minutes, and the limit of clients leaves room for them
+            releasableBytes -= reservedBytes(HeapLimit.SEARCH_GRAPH) + reservedBytes(HeapLimit.REPAIR_INDEX);
+        }
         for (HeapAccount each : waiting) {
             if (each.isBlocked) {
                 releasableBytes -= each.bytes;
@@ -168,6 +177,10 @@ public final class HeapBudget {
 
     synchronized boolean await(HeapAccount account, long bytes, long timeoutMillis) {
         long beganNanos = Stopwatch.nanos();
+        withdraw(account);
+        waiting.add(0, account);
+        account.isWaiting = true;
+        account.isBlocked = false;
         try {
             while (!request(account, bytes, true)) {
                 long leftNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis) - (Stopwatch.nanos() - beganNanos);

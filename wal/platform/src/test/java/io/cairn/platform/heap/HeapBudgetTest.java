@@ -73,6 +73,20 @@ class HeapBudgetTest {
     }
 
     @Test
+    void theApplierPassesARequestThatCannotBeServed() {
+        scripts.resize(250 * MIB);
+        assertFalse(clients.requestResize(400 * MIB, true));
+        assertTrue(applier.awaitResize(10 * MIB, 0));
+    }
+
+    @Test
+    void aClientDoesNotWaitForTheEndOfARepair() {
+        budget.open(HeapLimit.REPAIR_INDEX).resize(200 * MIB);
+        budget.open(HeapLimit.USERS).resize(50 * MIB);
+        assertTrue(clients.requestResize(400 * MIB, true));
+    }
+
+    @Test
     void theLargestHolderProceedsIfAllAreBlocked() {
         clients.resize(200 * MIB);
         applier.resize(300 * MIB);
@@ -97,6 +111,7 @@ class HeapBudgetTest {
     @Test
     void storedObjectsShareALimitThatLeavesClientsTheirs() {
         applier.resize(600 * MIB);
+        assertTrue(budget.open(HeapLimit.EVALUATED_SCRIPTS).tryResize(50 * MIB));
         assertTrue(budget.open(HeapLimit.USERS).tryResize(100 * MIB));
         assertTrue(budget.open(HeapLimit.LOADED_SCRIPTS).tryResize(100 * MIB));
         assertFalse(budget.open(HeapLimit.FUNCTIONS).tryResize(20 * MIB));
