@@ -3,6 +3,9 @@ package io.cairn.snapshot.chunk;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.KeyRange;
 import io.cairn.engine.directory.KeyScan;
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayDeque;
@@ -22,9 +25,14 @@ public final class ChunkSource implements AutoCloseable {
 
     private static final int CHUNKS_PER_RANGE_MAX = 4;
 
+    /** The heap that a thread needs for its keys, the rows that are read ahead and its buffers, in chunks. */
+    private static final int CHUNKS_PER_THREAD = 6;
+
     private final Checkpoint checkpoint;
     private final KeyScan scan;
     private final int rangesMax;
+    private final long chunksPerRange;
+    private final HeapAccount heap = HeapBudget.PROCESS.open(HeapLimit.SNAPSHOT_CHUNKS);
 
     /** Held by the thread whose turn it is, and taken before this object's monitor. */
     private final Object turn = new Object();
@@ -38,6 +46,8 @@ public final class ChunkSource implements AutoCloseable {
         this.checkpoint = checkpoint;
         this.scan = start.space() < 0 ? checkpoint.scan(0, new byte[0]) : checkpoint.scan(start.space(), start.key());
         this.rangesMax = 2 * threads + 2;
+        long fitting = heap.limitBytes() / ChunkEncoder.TARGET_BYTES / rangesMax;
+        this.chunksPerRange = Math.max(1, Math.min(CHUNKS_PER_RANGE_MAX, fitting));
         this.nextStart = start;
     }
 
@@ -47,6 +57,8 @@ public final class ChunkSource implements AutoCloseable {
         for (int i = 0; i < threads; i++) {
             executor.execute(source::encode);
         }
+        long chunks = source.rangesMax * source.chunksPerRange + (long) threads * CHUNKS_PER_THREAD;
+        source.heap.resize(chunks * ChunkEncoder.TARGET_BYTES);
         return source;
     }
 
@@ -156,6 +168,7 @@ public final class ChunkSource implements AutoCloseable {
     @Override
     public void close() {
         cancel();
+        heap.close();
         scan.close();
     }
 
@@ -167,7 +180,7 @@ public final class ChunkSource implements AutoCloseable {
         @Override
         public void accept(Chunk chunk) throws IOException {
             synchronized (ChunkSource.this) {
-                for (requireOpen(); chunks.size() == CHUNKS_PER_RANGE_MAX; requireOpen()) {
+                for (requireOpen(); chunks.size() == chunksPerRange; requireOpen()) {
                     await();
                 }
                 chunks.add(chunk);

@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.lock;
 
+import io.cairn.platform.heap.HeapLimit;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
@@ -16,12 +17,13 @@ import java.lang.invoke.VarHandle;
  *       stripe is free.
  * </ul>
  *
- * <p>With 2^20 stripes of two bytes each, two batches with hundreds of random keys rarely collide.
+ * <p>With 2^20 stripes of two bytes each, two batches with hundreds of random keys rarely collide. A heap below
+ * 128 MiB has fewer stripes.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Stripes {
-    private static final int COUNT = 1 << 20;
+    private static final int COUNT = Integer.highestOneBit((int) HeapLimit.KEY_LOCKS.bytes() / Short.BYTES);
     private static final VarHandle STATE = MethodHandles.arrayElementVarHandle(short[].class);
 
     /** The ID of the owner or, with {@link #SHARED}, the number of readers. */

@@ -103,8 +103,9 @@ final class ScriptCache {
         loadedBytes += bytes;
         if (evaluated.remove(script.digest()) != null) {
             evaluatedBytes -= bytes;
-            evaluatedHeap.resize(evaluatedBytes);
         }
+        evictDownTo(MAX_EVALUATED, evaluatedHeap.storableBytes());
+        evaluatedHeap.resize(evaluatedBytes);
     }
 
     /** Keeps a script until it is evicted. One that exceeds the limit by itself counts as evicted at once. */
@@ -113,25 +114,24 @@ final class ScriptCache {
             return; // another thread was faster
         }
         long bytes = bytes(script);
-        if (bytes > evaluatedHeap.limitBytes()) {
+        long maxBytes = evaluatedHeap.storableBytes();
+        if (bytes > maxBytes) {
             evicted++;
             return;
         }
-        while (evaluated.size() >= MAX_EVALUATED
-                || evaluatedBytes + bytes > evaluatedHeap.limitBytes()
-                || !evaluatedHeap.tryResize(evaluatedBytes + bytes)) {
-            if (evaluated.isEmpty()) {
-                evaluatedHeap.resize(0);
-                evicted++;
-                return;
-            }
+        evictDownTo(MAX_EVALUATED - 1, maxBytes - bytes);
+        evaluated.put(script.digest(), new Evaluated(script, ++additions));
+        evaluatedBytes += bytes;
+        evaluatedHeap.resize(evaluatedBytes);
+    }
+
+    private synchronized void evictDownTo(int maxCount, long maxBytes) {
+        while (evaluated.size() > maxCount || evaluatedBytes > maxBytes) {
             Script oldest = Collections.min(evaluated.values(), Comparator.comparingLong(known -> known.used)).script;
             evaluated.remove(oldest.digest());
             evaluatedBytes -= bytes(oldest);
             evicted++;
         }
-        evaluated.put(script.digest(), new Evaluated(script, ++additions));
-        evaluatedBytes += bytes;
     }
 
     synchronized void clear() {

@@ -14,6 +14,7 @@ import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.CommandRun;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -110,7 +111,10 @@ final class AllConsumersIT {
         await("the clients have stopped", () -> clients.stream().allMatch(FutureTask::isDone));
         assertEquals("OK", primary.text("SET", "last", "write"));
         Await.awaitInSync(primary::info, replica::info);
-        assertEquals(primary.text("DEBUG", "DIGEST"), replica.text("DEBUG", "DIGEST"));
+        String report = CommandRun.of("check-replicas", "--timeout", 180, "-p", primary.port())
+                .exited(0)
+                .out();
+        assertTrue(report.contains("replica 127.0.0.1:" + replica.port()), report);
         for (Node node : List.of(primary, replica)) {
             assertEquals("0", field(node, "evicted_clients"));
             assertFalse(node.log().contains("Too many open files") || node.log().contains("OutOfMemoryError"));

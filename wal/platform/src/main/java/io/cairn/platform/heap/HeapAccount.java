@@ -39,6 +39,11 @@ public final class HeapAccount implements AutoCloseable {
         return limitBytes;
     }
 
+    /** Returns the part of its limit that a consumer of stored objects can use beside the other stored objects. */
+    public long storableBytes() {
+        return Math.min(limitBytes, budget.storableBytes(this));
+    }
+
     /** Returns the reservation. */
     public long bytes() {
         return bytes;

@@ -66,9 +66,9 @@ public final class HeapBudget {
         return capacityBytes;
     }
 
-    /** Returns the most that one consumer should request beside the current stored objects. It takes no lock. */
-    public long maxSingleBytes() {
-        return ceilingBytes - Math.min(storedBytes, maxStoredBytes());
+    /** Returns what the other stored objects leave to an account. It takes no lock. */
+    long storableBytes(HeapAccount account) {
+        return Math.max(account.limitBytes() / 8, maxStoredBytes() - storedBytes + account.bytes);
     }
 
     /** Returns the limit for all stored objects together. */
@@ -116,7 +116,7 @@ public final class HeapBudget {
 
     private boolean fits(HeapAccount account, long bytes) {
         if (account.consumer.kind() == Kind.STORED) {
-            // The scripts of EVAL displace nothing else. They are evicted when the next one does not fit.
+            // The scripts of EVAL displace nothing else. They are evicted when the next script is cached.
             long evictableBytes =
                     account.consumer == HeapLimit.EVALUATED_SCRIPTS ? 0 : reservedBytes(HeapLimit.EVALUATED_SCRIPTS);
             return storedBytes - evictableBytes - account.bytes + bytes <= maxStoredBytes()

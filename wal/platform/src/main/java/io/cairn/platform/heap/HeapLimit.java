@@ -43,6 +43,8 @@ public enum HeapLimit {
     APPLIER(Kind.TEMPORARY, ofSpare(3, 4)),
     /** The largest element in a full resync, unless clients may write larger ones. */
     SNAPSHOT_ELEMENT(Kind.TEMPORARY, ofHeap(1, 4)),
+    /** The encoded chunks that wait to be sent in one full resync. It can take hours, so others cannot wait for it. */
+    SNAPSHOT_CHUNKS(Kind.RESIDENT, ofHeap(1, 16)),
     /** A repair's index of the row cache. */
     REPAIR_INDEX(Kind.TEMPORARY, ofSpare(1, 4)),
     /** The cached rows of the collection that a repair is sorting. */
@@ -87,6 +89,10 @@ public enum HeapLimit {
     LONG_STRING(Kind.THRESHOLD, ofHeap(1, 16).atMostMib(16)),
     /** A buffer of which each thread has one. */
     THREAD_BUFFER(Kind.THRESHOLD, ofHeap(1, 1024).atMostMib(1)),
+    /** The table of key locks, which is part of the server itself. */
+    KEY_LOCKS(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(2)),
+    /** The cache of word stems, which is part of the server itself. */
+    STEMS(Kind.THRESHOLD, ofHeap(1, 128).atMostMib(1)),
     /** The lowest limit for the buffers of all clients, which are part of {@link #CLIENTS}. */
     CLIENT_BUFFERS(Kind.THRESHOLD, ofHeap(1, 8).atMostMib(32)),
     /** The large rows that trigger a flush. They are part of {@link #CLIENTS}. */

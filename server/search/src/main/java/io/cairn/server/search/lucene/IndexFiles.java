@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IndexFiles implements Closeable {
     private static final long HEAP_WAIT_MILLIS = 250;
+    private static final long LARGE_HEAP_WAIT_MILLIS = 3000;
 
     /** The sum of the reservations, one after another, that do not wait after a timeout. */
     private static final long OVERDRAWN_BYTES = 128 << 20;
@@ -148,6 +149,9 @@ public final class IndexFiles implements Closeable {
             try {
                 reserve(document.indexingBytes());
                 writer.updateDocument(id, Layout.of(schema, document, streams));
+                if (isLarge(document.indexingBytes())) {
+                    writer.flush(); // its terms must leave the heap before its reservation ends
+                }
             } finally {
                 documentHeap.resize(0);
             }
@@ -158,11 +162,19 @@ public final class IndexFiles implements Closeable {
 
     /** The holders of the budget may be waiting for the indexer, so after a timeout it overdraws the budget for a while. */
     private void reserve(long bytes) {
-        if (overdraftBytes == 0 && !documentHeap.awaitResize(bytes, HEAP_WAIT_MILLIS)) {
-            overdraftBytes = OVERDRAWN_BYTES;
+        if (overdraftBytes == 0) {
+            long waitMillis = isLarge(bytes) ? LARGE_HEAP_WAIT_MILLIS : HEAP_WAIT_MILLIS;
+            overdraftBytes = documentHeap.awaitResize(bytes, waitMillis) ? 0 : OVERDRAWN_BYTES;
+        } else if (isLarge(bytes) && documentHeap.tryResize(bytes)) {
+            overdraftBytes = 0;
         }
         overdraftBytes = Math.max(0, overdraftBytes - bytes);
         documentHeap.resize(bytes);
+    }
+
+    /** Returns whether using this many bytes outside the budget could exhaust the heap. */
+    private boolean isLarge(long bytes) {
+        return bytes > documentHeap.limitBytes() / 5;
     }
 
     /** Changes the {@link Expiry} of a key's document, if there is one. The largest long means never. */

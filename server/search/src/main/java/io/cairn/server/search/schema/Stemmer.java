@@ -1,6 +1,7 @@
 package io.cairn.server.search.schema;
 
 import io.cairn.engine.entry.ByteText;
+import io.cairn.platform.heap.HeapLimit;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -41,9 +42,11 @@ import org.tartarus.snowball.ext.YiddishStemmer;
  */
 public final class Stemmer {
     private static final int MAX_CACHED_BYTES = 20;
+    private static final int ENTRY_BYTES = 128;
 
     /** Recent stems by the hash of their words, because most words recur. A race only repeats the work. */
-    private static final @Nullable Stem[] RECENT = new Stem[8192];
+    private static final @Nullable Stem[] RECENT =
+            new Stem[Integer.highestOneBit((int) HeapLimit.STEMS.bytes() / ENTRY_BYTES)];
 
     private record Stem(Class<?> algorithm, String word, String stem) {}
 
