@@ -76,7 +76,7 @@ final class ExampleRunner implements AutoCloseable {
     private static final Pattern HOST = Pattern.compile(
             "\\b\\d+(\\.\\d+){3}\\b|(?<=-h |follow |replicaof |replicaof \")(?!no one)[\\w.-]+|\\b[\\w.-]+\\.example\\b");
     private static final Pattern PORT = Pattern.compile("(?<=-p |\\bport |127\\.0\\.0\\.1[: ])[1-9]\\d+\\b(?!\\.)");
-    private static final Pattern ABSOLUTE_PATH = Pattern.compile("(?<=[\\s=<>'\"\\[])/(?!dev/null)");
+    private static final Pattern ABSOLUTE_PATH = Pattern.compile("(?<=[\\s=<>'\"\\[])/(?!dev/null|b>)");
 
     /** Something that the text of a page assumes, or tells the reader to do. */
     interface Step {

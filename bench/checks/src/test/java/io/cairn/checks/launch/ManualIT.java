@@ -129,7 +129,6 @@ class ManualIT {
 
     @Test
     void search() throws IOException {
-
         examples.runPage("docs/search.md");
     }
 

@@ -181,7 +181,7 @@ final class KeyGenerator implements CommandGenerator {
                 .put((byte) value.length)
                 .put(value);
         // Unlike Redis, Cairn accepts every version that a later release could have.
-        payload.putShort((short) (Draw.oneIn(random, 10) ? Short.MAX_VALUE : 10));
+        payload.putShort(Draw.oneIn(random, 10) ? Short.MAX_VALUE : 10);
         long crc = Crc64.update(0, payload.array(), 0, payload.position());
         payload.putLong(Draw.oneIn(random, 10) ? 0 : crc);
         CommandBuilder restore = of(random, "restore").key().arg(Draw.timeToLive(random), payload.array());

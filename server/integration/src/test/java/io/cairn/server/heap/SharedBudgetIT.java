@@ -25,7 +25,7 @@ final class SharedBudgetIT {
     @RegisterExtension
     final Testbed testbed = new Testbed();
 
-    private final HeapAccount other = BUDGET.open(HeapLimit.REPAIR_INDEX);
+    private final HeapAccount other = BUDGET.open(HeapLimit.REPAIR_SORT);
 
     private void exhaustBudget() {
         testbed.closeLater(other).resize(HeapLimit.heapBytes());

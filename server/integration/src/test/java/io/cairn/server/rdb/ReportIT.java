@@ -147,7 +147,8 @@ final class ReportIT {
                 .map(tag -> tag.group().replaceAll("^</?|( (id|style|title)=\"[^\"]*\")*>$", ""))
                 .collect(Collectors.toSet());
         assertEquals(Set.of("body", "html", "h1", "h2", "p", "table", "tr", "th", "td", "div", "b"), tags);
-        assertTrue(body.contains("<b>&#60;script&#62;alert(1)&#60;/script&#62;</b>"), body);
+        assertTrue(body.contains("<b>&#60;script&#62;alert(*)&#60;/script&#62;</b>"), body);
+        assertTrue(body.contains("<td>&#60;script&#62;alert(1)&#60;/script&#62;</td>"), body);
         assertTrue(body.contains("&#38;lt;") && body.contains("\\xff\\x00\\x1b[2J"), body);
         assertTrue(html.contains("default-src 'none'") && !html.contains("url(") && !html.contains("http:"), html);
         report("--html", page, save("empty.rdb", file -> {})).exited(0);

@@ -158,8 +158,8 @@ public final class HeapBudget {
     private boolean mayExceed(HeapAccount account) {
         HeapAccount next = null;
         long releasableBytes = temporaryBytes;
-        if (account.consumer
-                == HeapLimit.CLIENTS) { // these two can take minutes, and the limit of clients leaves room for them
+        if (account.consumer == HeapLimit.CLIENTS) {
+            // These two can take minutes, and the limit of clients leaves room for them.
             releasableBytes -= reservedBytes(HeapLimit.SEARCH_GRAPH) + reservedBytes(HeapLimit.REPAIR_INDEX);
         }
         for (HeapAccount each : waiting) {

@@ -288,7 +288,8 @@ final class IndexRecoveryIT {
         assertContains(
                 "docs, ready",
                 CommandRun.of("status", "-t", 180, "-p", node.port()).out());
-        assertTrue(docs.awaitIndexed().number("search_cache_bytes") > 0, "the files count towards the budget");
+        // Their size is read once per second.
+        Await.await("the files count towards the budget", () -> docs.number("search_cache_bytes") > 0);
     }
 
     /** Only the index has the small file system, so the free-space check of the keyspace does not see it fill up. */
