@@ -129,13 +129,19 @@ final class BlockAdmission {
         return rows.stream().filter(Found::needsBlock).count() >= WINDOW / BENEFIT_SHARE || shareBlocks(rows);
     }
 
+    /**
+     * A repeated key does not count. A row that the full row cache declines is looked up again by its command, and
+     * admitting blocks for that reason would shrink the row cache further.
+     */
     private boolean shareBlocks(List<Found> rows) {
         rows.sort(Comparator.comparing(Found::key, Arrays::compareUnsigned));
         int step = WINDOW / PAIRS;
         int shared = 0;
         for (int pair = 0; pair < rows.size() / step && shared < PAIRS / BENEFIT_SHARE; pair++) {
             int at = pair * step + pair % (step - 1); // a fixed distance could always hit the end of a block
-            shared += blocks.areInOneBlock(rows.get(at).key(), rows.get(at + 1).key()) ? 1 : 0;
+            byte[] first = rows.get(at).key();
+            byte[] second = rows.get(at + 1).key();
+            shared += !Arrays.equals(first, second) && blocks.areInOneBlock(first, second) ? 1 : 0;
         }
         return shared >= PAIRS / BENEFIT_SHARE;
     }

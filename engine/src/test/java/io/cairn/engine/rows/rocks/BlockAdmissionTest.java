@@ -40,6 +40,12 @@ class BlockAdmissionTest implements BlockAdmission.Blocks {
     }
 
     @Test
+    void aKeyThatIsLookedUpTwiceSharesNoBlockWithItself() {
+        assertFalse(admitsAfter(lookup -> lookup / 2 * 1000, ROW));
+        assertTrue(admitsAfter(lookup -> lookup / 2, ROW));
+    }
+
+    @Test
     void admitsNoBlocksForNewKeys() {
         assertFalse(admitsAfter(lookup -> lookup, null));
     }
