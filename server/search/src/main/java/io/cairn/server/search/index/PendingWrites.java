@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class PendingWrites {
-    /** The most keys that the indexer takes in one turn. */
+    /** The maximum number of keys that the indexer processes at a time. */
     static final int TURN_KEYS = 1024;
 
     private static final int MAX_KEYS = 2 * TURN_KEYS;

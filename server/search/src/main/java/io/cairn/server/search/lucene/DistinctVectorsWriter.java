@@ -73,7 +73,7 @@ final class DistinctVectorsWriter extends KnnVectorsWriter {
 
     /**
      * Returns the merge as if the copies were deleted. Lucene extends the graph of a segment without deletions instead
-     * of starting anew, which is correct only if all its nodes remain.
+     * of starting empty, which is correct only if all its nodes remain.
      */
     private static MergeState without(BitSet copies, FieldInfo field, MergeState merge) throws IOException {
         MergeState.DocMap[] docMaps = merge.docMaps.clone();
