@@ -1,5 +1,5 @@
 # Prometheus alerting rules. Add this file to rule_files, and name the job that scrapes the servers "cairn".
-# The description of each alert says how to respond. docs/monitoring.md lists the problem and reason codes.
+# The description of each alert says how to respond. docs/operate/monitoring.md lists the problem and reason codes.
 groups:
   - name: cairn
     rules:
@@ -43,7 +43,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is rejecting requests: {{ $labels.reason }}"
-          description: "{{ $value | humanize }} rejections in 5 minutes. docs/monitoring.md explains each reason."
+          description: "{{ $value | humanize }} rejections in 5 minutes. docs/operate/monitoring.md explains each reason."
 
       - alert: CairnDiskFullSoon
         expr: >
@@ -85,7 +85,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has a file that fails its checksum"
-          description: "corrupt_detail in INFO persistence names the file. Check the disk, and repair the node as docs/corruption.md describes."
+          description: "corrupt_detail in INFO persistence names the file. Check the disk, and repair the node as docs/operate/troubleshooting.md describes."
 
       - alert: CairnReplicaDiffers
         expr: cairn_replica_check_different_replicas > 0

@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains the procedures, and values.schema.json has the allowed values.
+# docs/operate/kubernetes.md explains the procedures, and values.schema.json has the allowed values.
 
 # standalone: one node. group: a primary with replicas that fail over by themselves, for any client.
 # sentinel: a primary with replicas, and Valkey's Sentinel. cluster: one or more shards.

@@ -30,7 +30,7 @@
 {{- range $shard := splitList " " (include "cairn.shards" .) }}
 {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace $shard }}
 {{- if gt (int .spec.replicas) (int $.Values.nodesPerShard) }}
-{{- fail (printf "nodesPerShard cannot be lowered while %s has %d pods, because an election would wait for the removed ones: see docs/kubernetes.md" $shard (int .spec.replicas)) }}
+{{- fail (printf "nodesPerShard cannot be lowered while %s has %d pods, because an election would wait for the removed ones: see docs/operate/kubernetes.md" $shard (int .spec.replicas)) }}
 {{- end }}
 {{- /* The controller replaces the highest pod even if a lower one is down. */}}
 {{- $notReady := sub (int .status.replicas) (int .status.readyReplicas) }}

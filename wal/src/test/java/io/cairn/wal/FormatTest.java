@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/** The bytes on disk, as {@code docs/formats.md} shows them: a change here is a new version of the format. */
+/** The bytes on disk, as {@code docs/reference/formats.md} shows them: a change here is a new version of the format. */
 class FormatTest {
     private static String hex(SimulatedDirectory directory, String name) {
         StringBuilder lines = new StringBuilder();
@@ -81,10 +81,10 @@ class FormatTest {
      */
     private static String documented(String name) throws IOException {
         Path dir = Path.of(System.getProperty("cairn.root", "")).toAbsolutePath();
-        while (!Files.exists(dir.resolve("docs/formats.md"))) {
-            dir = Objects.requireNonNull(dir.getParent(), "docs/formats.md not found");
+        while (!Files.exists(dir.resolve("docs/reference/formats.md"))) {
+            dir = Objects.requireNonNull(dir.getParent(), "docs/reference/formats.md not found");
         }
-        return Files.readString(dir.resolve("docs/formats.md"))
+        return Files.readString(dir.resolve("docs/reference/formats.md"))
                 .lines()
                 .dropWhile(line -> !line.startsWith("File `" + name + "`"))
                 .dropWhile(line -> !line.startsWith("    "))

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Generates the table in {@code docs/commands.md} that lists, by group, the commands newer than Redis 7.0. */
+/** Generates the table in {@code docs/use/commands.md} that lists, by group, the commands newer than Redis 7.0. */
 final class CommandPage {
     private static final String REDIS_7_0 = "7.0.99";
 

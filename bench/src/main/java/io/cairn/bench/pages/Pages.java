@@ -28,9 +28,9 @@ public final class Pages {
         Map<String, String> pages = new LinkedHashMap<>();
         pages.put("conf/cairn.conf", ConfigurationPage.of(Directives.ALL));
         List<Command> commands = commands();
-        pages.put("docs/commands.md", with("docs/commands.md", CommandPage.list(commands)));
-        pages.put("docs/replication.md", with("docs/replication.md", LoggedForms.table(commands)));
-        pages.put("docs/monitoring.md", with("docs/monitoring.md", metrics()));
+        pages.put("docs/use/commands.md", with("docs/use/commands.md", CommandPage.list(commands)));
+        pages.put("docs/operate/replication.md", with("docs/operate/replication.md", LoggedForms.table(commands)));
+        pages.put("docs/operate/monitoring.md", with("docs/operate/monitoring.md", metrics()));
         return pages;
     }
 

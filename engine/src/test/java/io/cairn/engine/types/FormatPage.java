@@ -15,7 +15,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The bytes of rows: examples in {@code docs/formats.md}, all others in {@code rows.txt} of this package. */
+/** The bytes of rows: examples in {@code docs/reference/formats.md}, all others in {@code rows.txt} of this package. */
 public final class FormatPage {
     private FormatPage() {}
 
@@ -45,10 +45,10 @@ public final class FormatPage {
     /** The hex dump behind the line, without the remarks behind the bars. */
     private static String documented(String name) throws IOException {
         Path directory = Path.of("").toAbsolutePath();
-        while (!Files.exists(directory.resolve("docs/formats.md"))) {
-            directory = Objects.requireNonNull(directory.getParent(), "docs/formats.md not found");
+        while (!Files.exists(directory.resolve("docs/reference/formats.md"))) {
+            directory = Objects.requireNonNull(directory.getParent(), "docs/reference/formats.md not found");
         }
-        String page = Files.readString(directory.resolve("docs/formats.md"));
+        String page = Files.readString(directory.resolve("docs/reference/formats.md"));
         return Stream.concat(page.lines(), others().lines())
                 .dropWhile(line -> !line.startsWith("Row `" + name + "`"))
                 .dropWhile(line -> !line.startsWith("    "))

@@ -1,7 +1,7 @@
 package io.cairn.replication.exploration;
 
 /**
- * The safety rules of {@code docs/failover-protocol.md}, each with a change of the source code that removes it, and the
+ * The safety rules of {@code docs/design/failover-protocol.md}, each with a change of the source code that removes it, and the
  * scenario in which that loses a write. When you edit one of these lines, update it here.
  *
  * <p><i>Immutable.</i>

@@ -74,7 +74,7 @@ final class RepairCommand {
             throw new CommandException("ERR another node may have an intact copy of the unreadable keys: "
                     + String.join(", ", peers)
                     + ". Fail over to an intact replica, starting it if necessary, or restore a"
-                    + " follower's archive; see docs/corruption.md." + force + ", also on the replicas.");
+                    + " follower's archive; see docs/operate/troubleshooting.md." + force + ", also on the replicas.");
         }
         if (!parts.configuration().text(BackupDirectives.ARCHIVE_DIR).isEmpty()
                 || !parts.configuration().text(BackupDirectives.ARCHIVE_COMMAND).isEmpty()) {

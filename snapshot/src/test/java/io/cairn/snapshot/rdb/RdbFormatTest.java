@@ -13,7 +13,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** A dump as {@code docs/formats.md} shows it. */
+/** A dump as {@code docs/reference/formats.md} shows it. */
 class RdbFormatTest {
     @Test
     void aDumpIsAsDocumented() throws IOException {
@@ -40,10 +40,10 @@ class RdbFormatTest {
 
     private static String documented() throws IOException {
         Path directory = Path.of("").toAbsolutePath();
-        while (!Files.exists(directory.resolve("docs/formats.md"))) {
-            directory = Objects.requireNonNull(directory.getParent(), "docs/formats.md not found");
+        while (!Files.exists(directory.resolve("docs/reference/formats.md"))) {
+            directory = Objects.requireNonNull(directory.getParent(), "docs/reference/formats.md not found");
         }
-        return Files.readString(directory.resolve("docs/formats.md"))
+        return Files.readString(directory.resolve("docs/reference/formats.md"))
                 .lines()
                 .dropWhile(line -> !line.startsWith("File `dump.rdb`"))
                 .dropWhile(line -> !line.startsWith("    "))

@@ -2,9 +2,9 @@ package io.cairn.checks.launch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.checks.pages.Manual;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -31,12 +31,8 @@ class ExampleAddressesTest {
     private static final Pattern INLINE_SERVER = Pattern.compile("`((?:bin/)?cairn[- ]server --[^`]*)`");
 
     static List<String> pages() throws IOException {
-        try (Stream<Path> files = Files.list(Shell.ROOT.resolve("docs"))) {
-            Stream<String> docs =
-                    files.map(file -> "docs/" + file.getFileName()).filter(name -> name.endsWith(".md"));
-            return Stream.concat(Stream.of("README.md", "CONTRIBUTING.md"), docs.sorted())
-                    .toList();
-        }
+        return Stream.concat(Stream.of("README.md", "CONTRIBUTING.md"), Manual.pages().stream())
+                .toList();
     }
 
     @ParameterizedTest

@@ -4,6 +4,7 @@ import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.checks.pages.Manual;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerProgram;
 import io.cairn.testing.peer.RespClient;
@@ -38,21 +39,20 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class ManualIT {
     private static final Set<String> WITH_OWN_TEST = Set.of(
-            "backup.md",
-            "cluster.md",
-            "corruption.md",
-            "disk-space.md",
-            "failover.md",
-            "memory.md",
-            "migration.md",
-            "monitoring.md",
-            "operations.md",
-            "replication.md",
-            "search.md",
-            "security.md",
-            "sentinel.md",
-            "upgrade.md");
-    private static final Set<String> WITH_DIAGRAMS_ONLY = Set.of("architecture.md", "formats.md", "internals.md");
+            "docs/operate/backup.md",
+            "docs/operate/cluster.md",
+            "docs/operate/troubleshooting.md",
+            "docs/operate/disk-space.md",
+            "docs/operate/failover.md",
+            "docs/operate/memory.md",
+            "docs/start/migration.md",
+            "docs/operate/monitoring.md",
+            "docs/operate/production.md",
+            "docs/operate/replication.md",
+            "docs/use/search.md",
+            "docs/operate/security.md",
+            "docs/operate/sentinel.md",
+            "docs/operate/upgrade.md");
     private static final String REDIS = "redis-server --dir /var/lib/redis";
 
     @TempDir(factory = ManualIT.ShortPath.class)
@@ -72,19 +72,15 @@ class ManualIT {
     }
 
     static List<String> otherPages() throws IOException {
-        try (Stream<Path> pages = Files.list(Shell.ROOT.resolve("docs"))) {
-            return pages.map(page -> page.getFileName().toString())
-                    .filter(name -> name.endsWith(".md"))
-                    .filter(name -> !WITH_OWN_TEST.contains(name) && !WITH_DIAGRAMS_ONLY.contains(name))
-                    .sorted()
-                    .toList();
-        }
+        return Manual.pages().stream()
+                .filter(page -> !WITH_OWN_TEST.contains(page) && !Manual.describesInternals(page))
+                .toList();
     }
 
     @ParameterizedTest
     @MethodSource
     void otherPages(String page) throws IOException {
-        examples.runPage("docs/" + page);
+        examples.runPage(page);
     }
 
     @Test
@@ -122,14 +118,14 @@ class ManualIT {
         examples.before(
                 "-p 6390 get",
                 () -> awaitText("north ridge", () -> examples.run("redis-cli -p 6390 get trail:1 || true")));
-        examples.runPage("docs/operations.md");
-        examples.runPage("docs/memory.md");
-        examples.runPage("docs/disk-space.md");
+        examples.runPage("docs/operate/production.md");
+        examples.runPage("docs/operate/memory.md");
+        examples.runPage("docs/operate/disk-space.md");
     }
 
     @Test
     void search() throws IOException {
-        examples.runPage("docs/search.md");
+        examples.runPage("docs/use/search.md");
     }
 
     @Test
@@ -137,7 +133,7 @@ class ManualIT {
         examples.run("cairn server --dir /var/lib/cairn");
         examples.run("redis-cli set trail:1 ridge");
         examples.before("cairn salvage", () -> examples.stop(6379));
-        examples.runPage("docs/corruption.md");
+        examples.runPage("docs/operate/troubleshooting.md");
     }
 
     /** Extends a configuration file of the manual with longer timeouts, because the machine may stall. */
@@ -173,7 +169,7 @@ class ManualIT {
                 "ckquorum",
                 () -> awaitText(
                         "OK 3 usable", () -> examples.run("redis-cli -p 26379 sentinel ckquorum main || true")));
-        examples.runPage("docs/sentinel.md");
+        examples.runPage("docs/operate/sentinel.md");
         String primary = examples.run("redis-cli -p 26380 sentinel get-master-addr-by-name main");
         assertTrue(primary.contains("\"" + examples.port(6379) + "\""), primary);
     }
@@ -186,7 +182,7 @@ class ManualIT {
         examples.substitute("-h PRIMARY", "-p 6379");
         examples.substitute("-h REPLICA", "-p 6380");
         examples.before("failover", () -> awaitOnlineReplica(6379));
-        examples.runPage("docs/upgrade.md");
+        examples.runPage("docs/operate/upgrade.md");
         String rewritten = Files.readString(directory.resolve("primary.conf"));
         assertTrue(rewritten.contains("replicaof"), rewritten);
     }
@@ -210,7 +206,7 @@ class ManualIT {
         examples.before(
                 "info replication",
                 () -> awaitText("quorum_state:electing", () -> examples.run("redis-cli -p 6379 info")));
-        examples.runPage("docs/failover.md");
+        examples.runPage("docs/operate/failover.md");
         awaitText("quorum_state:ok", () -> examples.run("redis-cli -p 6379 info"));
         assertEquals("\"north\"\n", examples.run("redis-cli -p 6379 get trail:1"));
     }
@@ -240,7 +236,7 @@ class ManualIT {
                     "20260301T120000Z-gen-000006",
                     kept.findFirst().orElseThrow().getFileName().toString());
         }
-        examples.runPage("docs/replication.md");
+        examples.runPage("docs/operate/replication.md");
         assertEquals("\"north\"\n", examples.run("redis-cli -p 7000 get trail:1"));
     }
 
@@ -249,7 +245,7 @@ class ManualIT {
         TestAuthority authority = new TestAuthority("manual");
         authority.write(directory, "server", authority.issue("server"));
         authority.write(directory, "client", authority.issue("client"));
-        examples.runPage("docs/security.md");
+        examples.runPage("docs/operate/security.md");
     }
 
     @Test
@@ -257,7 +253,7 @@ class ManualIT {
         TestAuthority authority = new TestAuthority("manual");
         authority.write(directory, "server", authority.issue("server"));
         authority.write(directory, "client", authority.issue("client"));
-        examples.runPage("docs/monitoring.md");
+        examples.runPage("docs/operate/monitoring.md");
         Files.createDirectories(directory.resolve("path/to"));
         Path checkout = Files.createSymbolicLink(directory.resolve("path/to/cairn"), Shell.ROOT);
         try (Shell shell = new Shell(Files.createDirectory(directory.resolve("prometheus")))) {
@@ -293,7 +289,7 @@ class ManualIT {
                     target.succeed("CLIENT", "UNPAUSE");
                     awaitStableCluster();
                 });
-                examples.runPage("docs/cluster.md");
+                examples.runPage("docs/operate/cluster.md");
             }
         } finally {
             for (RunningServer node : nodes) {
@@ -352,7 +348,7 @@ class ManualIT {
         examples.before("flush --socket", () -> awaitBaseBackup("redis-cli -s /backup/redis.replica/cairn.sock"));
         try (S3Server s3 = new S3Server(directory.resolve("s3"))) {
             prepareLostMachine(s3);
-            examples.runPage("docs/backup.md");
+            examples.runPage("docs/operate/backup.md");
         }
     }
 

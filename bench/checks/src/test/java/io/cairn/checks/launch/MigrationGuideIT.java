@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Follows the migration guide with Redis 8.6, in the way that {@link ManualIT} runs the other pages. */
 class MigrationGuideIT {
-    private static final String PAGE = "docs/migration.md";
+    private static final String PAGE = "docs/start/migration.md";
     private static final List<String> SINGLE_SERVER = List.of(
             "Know the size",
             "Migrate by replication",

@@ -63,7 +63,7 @@ class PackagedJarIT {
         TestAuthority authority = new TestAuthority("packaged");
         authority.write(directory, "server", authority.issue("server"));
         shell.run("openssl pkcs8 -topk8 -in server.key -out encrypted.key -passout pass:secret");
-        for (Example example : Example.of("docs/security.md")) {
+        for (Example example : Example.of("docs/operate/security.md")) {
             if (example.fileName().equals("users.acl")) {
                 Files.writeString(directory.resolve("users.acl"), example.text().replaceAll(">\\S+", ">pw"));
             }

@@ -1,9 +1,9 @@
 package io.cairn.checks.pages;
 
+import static io.cairn.checks.pages.Manual.ROOT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.cairn.bench.process.Scratch;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -20,11 +20,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that the files, headings and classes to which the manual refers exist. */
 class ManualLinksTest {
-    private static final Path ROOT = Scratch.root().toAbsolutePath().normalize();
     private static final List<String> TOP_LEVEL_PAGES =
             List.of("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md");
 
@@ -40,11 +38,7 @@ class ManualLinksTest {
     private static final Set<String> NOT_CAIRN_CLASSES = Set.of("SSLEngine");
 
     static List<String> pages() throws IOException {
-        try (Stream<Path> files = Files.list(ROOT.resolve("docs"))) {
-            Stream<String> docs =
-                    files.map(file -> "docs/" + file.getFileName()).filter(name -> name.endsWith(".md"));
-            return Stream.concat(TOP_LEVEL_PAGES.stream(), docs.sorted()).toList();
-        }
+        return Stream.concat(TOP_LEVEL_PAGES.stream(), Manual.pages().stream()).toList();
     }
 
     @ParameterizedTest
@@ -67,15 +61,18 @@ class ManualLinksTest {
         assertEquals(List.of(), broken, name);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"docs/architecture.md", "docs/internals.md", "docs/formats.md"})
-    void namedClassesExist(String name) throws IOException {
-        List<String> named = matches(CLASS_NAME, ROOT.resolve(name));
-        assertFalse(named.isEmpty(), name);
-        Set<String> missing = new HashSet<>(named);
+    @Test
+    void namedClassesExist() throws IOException {
+        Set<String> missing = new HashSet<>();
+        for (String page : Manual.pages()) {
+            if (Manual.describesInternals(page)) {
+                missing.addAll(matches(CLASS_NAME, ROOT.resolve(page)));
+            }
+        }
+        assertFalse(missing.isEmpty());
         missing.removeAll(NOT_CAIRN_CLASSES);
         missing.removeAll(topLevelClasses());
-        assertEquals(Set.of(), missing, name);
+        assertEquals(Set.of(), missing);
     }
 
     @Test

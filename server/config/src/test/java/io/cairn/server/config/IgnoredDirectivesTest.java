@@ -31,7 +31,7 @@ final class IgnoredDirectivesTest {
     @Test
     void everyIgnoredDirectiveIsClassified() throws IOException {
         String manual = Files.readString(
-                Path.of(Objects.requireNonNull(System.getProperty("cairn.root")), "docs", "commands.md"));
+                Path.of(Objects.requireNonNull(System.getProperty("cairn.root")), "docs/use/commands.md"));
         Set<String> silent = new TreeSet<>();
         for (Directive directive : RedisDirectives.ALL) {
             if (directive.effect().isEmpty()) {

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * are acknowledged after that. Whether it causes a failover is reported, but not asserted.
  *
  * <p>This class does not know how the members were joined. They need {@link #DIRECTIVES}, a faulty disk and {@link Links}.
- * {@code docs/testing.md} describes the properties {@code cairn.faults.*}.
+ * {@code docs/design/testing.md} describes the properties {@code cairn.faults.*}.
  */
 final class FaultTrials implements AutoCloseable {
     static final int TIMEOUT_MILLIS = 2_000;

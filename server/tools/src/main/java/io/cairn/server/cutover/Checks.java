@@ -57,11 +57,11 @@ final class Checks {
             } else if (info.text("redis_version").matches("[0-6]\\..*")) {
                 findings.problem(server + " is older than Redis 7.0", "upgrade it, or migrate from its files");
             } else if (server.info("cluster").number("cluster_enabled") == 1) {
-                findings.problem(server + " is a cluster node", "see \"Replace a cluster\" in docs/migration.md");
+                findings.problem(server + " is a cluster node", "see \"Replace a cluster\" in docs/start/migration.md");
             } else if (server.info("sentinel").has("sentinel_masters") || isMonitored(server)) {
                 findings.problem(
                         server + " belongs to a Sentinel setup, which would undo the cut-over",
-                        "see \"With Sentinel\" in docs/migration.md");
+                        "see \"With Sentinel\" in docs/start/migration.md");
             }
         }
         if (isLoopback.size() > 1) {
@@ -76,7 +76,7 @@ final class Checks {
         if (source.info("cluster").has("group_enabled")) {
             findings.problem(
                     source + " is a node of a standalone group",
-                    "convert the group to one node first, as in \"Migrate back\" in docs/migration.md");
+                    "convert the group to one node first, as in \"Migrate back\" in docs/start/migration.md");
         }
     }
 

@@ -173,7 +173,7 @@ final class ContentChecks {
         } catch (RdbException e) {
             findings.problem(
                     "Cairn cannot load the snapshot of " + source + ": " + e.getMessage(),
-                    "see \"Supported versions\" in docs/migration.md");
+                    "see \"Supported versions\" in docs/start/migration.md");
             return;
         }
         console.line("%s has %,d keys with %s", source, report.keys(), Console.scaledSize(report.bytes()));
@@ -221,7 +221,7 @@ final class ContentChecks {
             if (type.type().equals(ValueType.STREAM.typeName()) && needsOtherStreamEncoding()) {
                 findings.warning(
                         successor + " cannot load a stream value of exactly 16,378 bytes from a snapshot of " + source,
-                        "set dump-format redis-8.8 there; see docs/replication.md");
+                        "set dump-format redis-8.8 there; see docs/operate/replication.md");
             }
             String command = COMMAND_OF_TYPE.get(type.type());
             if (command != null && flags(successor, command) == null) {

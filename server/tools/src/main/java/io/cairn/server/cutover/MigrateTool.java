@@ -48,7 +48,7 @@ import picocli.CommandLine.TypeConversionException;
             "",
             "It is safe to repeat: the command completes an interrupted run.",
             "",
-            "See docs/migration.md."
+            "See docs/start/migration.md."
         },
         exitCodeList = "3:A check found a problem")
 @Examples({

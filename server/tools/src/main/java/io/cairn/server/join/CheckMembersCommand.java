@@ -29,7 +29,7 @@ import picocli.CommandLine.Mixin;
                     + " members. A listed node that does not answer is taken for a member. A shard in which no listed node is running is not checked, because the change that"
                     + " follows may be its repair.",
             "",
-            "See docs/kubernetes.md."
+            "See docs/operate/kubernetes.md."
         })
 @Examples({"cairn check-members db-0:6379 db-1:6379 db-2:6379"})
 public final class CheckMembersCommand implements Callable<Integer> {

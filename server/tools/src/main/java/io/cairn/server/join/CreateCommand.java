@@ -38,7 +38,7 @@ import picocli.CommandLine.Mixin;
             "",
             "It is safe to repeat: the command completes an interrupted run, and leaves a complete cluster as it is.",
             "",
-            "See docs/cluster.md."
+            "See docs/operate/cluster.md."
         })
 @Examples({
     "# One shard: a primary and two replicas",

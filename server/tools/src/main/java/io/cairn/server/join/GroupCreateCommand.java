@@ -38,7 +38,7 @@ import picocli.CommandLine.TypeConversionException;
             "",
             "It is safe to repeat: the command completes an interrupted run, and leaves a complete group as it is.",
             "",
-            "See docs/group.md."
+            "See docs/operate/group.md."
         })
 @Examples({"cairn group create 127.0.0.1:7000 127.0.0.1:7001 127.0.0.1:7002"})
 public final class GroupCreateCommand implements Callable<Integer> {

@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
             "Under Sentinel, start every node with min-replicas-to-ack and with replicaof 127.0.0.1 0, so that it has"
                     + " no role of its own. The Sentinels must accept the same login and certificate as the nodes.",
             "",
-            "See docs/kubernetes.md."
+            "See docs/operate/kubernetes.md."
         })
 @Examples({
     "cairn join --layout nodes.txt db-1:6379",

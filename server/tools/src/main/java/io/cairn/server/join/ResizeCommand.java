@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
             "",
             "It is safe to repeat. If it was interrupted while it filled a new shard, finish with cairn rebalance.",
             "",
-            "See docs/kubernetes.md."
+            "See docs/operate/kubernetes.md."
         })
 @Examples({
     "# Add the shard b to the shard a",

@@ -84,7 +84,7 @@ final class RdbScan {
         return new ToolException(
                 file + ": " + e.getMessage(),
                 isUnsupported
-                        ? "see docs/migration.md for what Cairn can read"
+                        ? "see docs/start/migration.md for what Cairn can read"
                         : "check the file, or copy or save it again",
                 e);
     }

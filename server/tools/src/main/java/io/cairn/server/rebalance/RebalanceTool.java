@@ -47,7 +47,7 @@ import picocli.CommandLine.Spec;
             "All nodes must accept the same credentials and certificate as the first one, and need masterauth if the"
                     + " others require a password.",
             "",
-            "See docs/cluster.md."
+            "See docs/operate/cluster.md."
         })
 @Examples({
     "cairn rebalance -p 7000 --dry-run",

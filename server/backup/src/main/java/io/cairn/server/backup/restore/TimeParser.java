@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a time as an operator types or pastes it; {@code docs/backup.md} lists the forms. Input with more than one
+ * Parses a time as an operator types or pastes it; {@code docs/operate/backup.md} lists the forms. Input with more than one
  * plausible meaning is refused.
  *
  * <p>A calendar time is parsed by removing its components from the text, in whatever order they appear: date, time of

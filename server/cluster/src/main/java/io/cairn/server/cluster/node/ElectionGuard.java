@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a replica from requesting votes until it is known to have every acknowledged write of a shard that replicates
- * synchronously. {@code docs/failover-protocol.md} explains the rules.
+ * synchronously. {@code docs/design/failover-protocol.md} explains the rules.
  *
  * <p>It runs the replica's {@link Candidacy} over {@link ShardReports}, and holds it back while the owner of a migrating
  * slot is unknown.

@@ -123,7 +123,7 @@ final class ObjectStorageIT {
         assertEquals(archive, directives.get(directives.indexOf("--archive-dir") + 1));
     }
 
-    /** Follows "After a failover" in docs/backup.md. The old primary has a write that never reached the replica. */
+    /** Follows "After a failover" in docs/operate/backup.md. The old primary has a write that never reached the replica. */
     @Test
     void archivingContinuesAfterAFailover() throws IOException {
         String second = s3.url("b");

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "backup",
         description = "Takes, verifies and restores online backups, to any point in time.",
-        footer = {"", "See docs/backup.md."})
+        footer = {"", "See docs/operate/backup.md."})
 @Examples({"cairn backup take /backups/cairn", "cairn backup list /backups/cairn"})
 public final class BackupTool {
     private BackupTool() {}

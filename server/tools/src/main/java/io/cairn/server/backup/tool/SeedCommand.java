@@ -33,7 +33,7 @@ import picocli.CommandLine.Mixin;
                     + " first label of that primary's host name. It waits for nobody. If the restore fails, it"
                     + " empties DIR again and succeeds, so that the node starts with a full resync.",
             "",
-            "See docs/kubernetes.md."
+            "See docs/operate/kubernetes.md."
         },
         sortOptions = false)
 @Examples({"cairn backup seed s3://backups/db-0 /var/lib/cairn --layout nodes.txt --node db-0:6379"})
