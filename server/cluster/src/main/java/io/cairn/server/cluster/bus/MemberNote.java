@@ -3,25 +3,47 @@ package io.cairn.server.cluster.bus;
 import java.nio.ByteBuffer;
 
 /**
- * What a node of a standalone group reports about itself in every bus message, apart from the election. It takes the
- * first of the header's reserved bytes: 2 for the port, and 8 for the digest.
+ * What a node of a standalone group reports about itself in every bus message. It takes the first of the header's 30
+ * reserved bytes. Release 1.2 sends zeros after the digest of the users, so zero must mean unknown in every field.
+ *
+ * <pre>
+ *    0  2 discovery port
+ *    2  8 digest of the users
+ *   10  4 priority
+ *   14  1 1: an index is not ready
+ *   15  1 reason for the promotion
+ * </pre>
  *
  * <p><i>Immutable.</i>
  *
  * @param discoveryPort its {@code discovery-port}, or 0
  * @param usersDigest a digest of its ACL users, or 0 until it has one
+ * @param standing how suitable it is as a successor
+ * @param promotionReason why it is the primary
  */
-public record MemberNote(int discoveryPort, long usersDigest) {
+public record MemberNote(int discoveryPort, long usersDigest, Standing standing, PromotionReason promotionReason) {
     private static final int AT = 2216;
 
+    /** The note of a node that has nothing to report yet. */
+    public static final MemberNote EMPTY = read(ByteBuffer.allocate(Layout.HEADER_BYTES));
+
     static MemberNote read(ByteBuffer message) {
-        return new MemberNote(message.getShort(AT) & 0xffff, message.getLong(AT + Short.BYTES));
+        ByteBuffer in = message.slice(AT, Layout.RESERVED_BYTES);
+        return new MemberNote(
+                in.getShort() & 0xffff,
+                in.getLong(),
+                new Standing(in.getInt(), in.get() != 0),
+                PromotionReason.of(in.get()));
     }
 
     /** Turns a serialized message into one of {@link BusProtocol#GROUP} that carries this note. */
     public ByteBuffer addTo(ByteBuffer message) {
-        return message.putInt(0, BusProtocol.GROUP.magic())
-                .putShort(AT, (short) discoveryPort)
-                .putLong(AT + Short.BYTES, usersDigest);
+        message.slice(AT, Layout.RESERVED_BYTES)
+                .putShort((short) discoveryPort)
+                .putLong(usersDigest)
+                .putInt(standing.priority())
+                .put((byte) (standing.hasUnreadyIndex() ? 1 : 0))
+                .put(promotionReason.wireValue);
+        return message.putInt(0, BusProtocol.GROUP.magic());
     }
 }

@@ -9,6 +9,8 @@ import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.MemberNote;
+import io.cairn.server.cluster.bus.PromotionReason;
+import io.cairn.server.cluster.bus.Standing;
 import io.cairn.server.cluster.service.ClusterService;
 import io.cairn.server.cluster.service.GroupBus;
 import io.cairn.server.config.ClusterDirectives;
@@ -113,7 +115,11 @@ public final class GroupService implements PrimaryRoute {
     private void tick() {
         long now = nowMillis();
         cluster.groupBus()
-                .announce(new MemberNote(configuration.count(GroupDirectives.DISCOVERY_PORT), usersDigest.value(now)));
+                .announce(new MemberNote(
+                        configuration.count(GroupDirectives.DISCOVERY_PORT),
+                        usersDigest.value(now),
+                        new Standing(configuration.count(Directives.REPLICA_PRIORITY), false),
+                        PromotionReason.UNKNOWN));
         if (isSettled()) {
             settledMillis = now;
         }

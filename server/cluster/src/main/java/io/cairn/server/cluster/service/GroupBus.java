@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class GroupBus {
     private final Supplier<Topology> topology;
     private final Map<String, MemberNote> notes = new ConcurrentHashMap<>();
-    private volatile MemberNote own = new MemberNote(0, 0);
+    private volatile MemberNote own = MemberNote.EMPTY;
 
     GroupBus(Supplier<Topology> topology) {
         this.topology = topology;
