@@ -179,6 +179,18 @@ public final class Replication {
         return feeds;
     }
 
+    /**
+     * Replicates a change that this primary has made to its {@link io.cairn.replication.peer.SharedDocument}. Returns an
+     * offset that the WAL is about to reach. Once that is committed, no failover undoes the change.
+     */
+    public long replicateDocument() {
+        long end = engine.offset();
+        feeds.requestPingAt(end);
+        feeds.wakeAll();
+        context.connector().execute(feeds::pingIfDue);
+        return end + 1;
+    }
+
     /** The link to this node's primary, or null if this node is a primary. */
     public @Nullable ReplicaLink link() {
         return link;

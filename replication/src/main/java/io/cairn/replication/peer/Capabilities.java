@@ -84,6 +84,24 @@ public final class Capabilities {
     /** The start of a message with a {@link io.cairn.engine.keyspace.hint.HintBlock} in Base64. */
     public static final String HINTS = "HINTS ";
 
+    /**
+     * The prefix of a capability with a name from {@link StreamMessages}. The replica accepts messages that consist of
+     * that capability, a space and a text. It counts only together with {@link #HEARTBEATS}.
+     */
+    public static final String MESSAGE = "message:";
+
+    /**
+     * The replica accepts a {@link SharedDocument} before the reply to PSYNC, and in the stream. It counts only together
+     * with {@link #HEARTBEATS}.
+     */
+    public static final String SHARED_DOCUMENT = "shared-document";
+
+    /** The start of a message with a part of the document in Base64. */
+    public static final String DOCUMENT = "DOCUMENT ";
+
+    /** The message that follows the last part. */
+    public static final String DOCUMENT_END = DOCUMENT + ".";
+
     /** The Valkey version whose snapshots this node can load. */
     public static final String VALKEY_VERSION = "9.0.0";
 

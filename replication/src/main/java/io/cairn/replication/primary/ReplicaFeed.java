@@ -7,9 +7,12 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.TypeUsage;
 import io.cairn.replication.peer.ApplyLag;
 import io.cairn.replication.peer.BriefWait;
+import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.SharedDocument;
 import io.cairn.replication.peer.SyncProgress;
 import io.cairn.replication.quorum.Eligibility;
+import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Region;
 import io.cairn.wal.Wal;
@@ -84,6 +87,8 @@ public final class ReplicaFeed {
     private volatile boolean isBehind;
     private final RecordBoundaries boundaries;
     private final FeedHeartbeats heartbeats;
+    private final FeedMessages messages;
+    private final @Nullable FeedDocument document;
     private final @Nullable HintLog hintLog;
     private @Nullable FeedHints hints;
     private final ApplyLag applyLag = new ApplyLag();
@@ -112,6 +117,12 @@ public final class ReplicaFeed {
         this.boundaries = new RecordBoundaries(wal);
         this.dialectSupport = new DialectSupport(hello);
         this.heartbeats = new FeedHeartbeats(peer, boundaries, feeds::newestOffset);
+        this.messages = new FeedMessages(peer, boundaries);
+        SharedDocument shared = feeds.messages().document();
+        QuorumHello member = hello.quorumHello();
+        this.document = shared != null && member != null && hello.accepts(Capabilities.SHARED_DOCUMENT)
+                ? new FeedDocument(shared, member.report().node(), peer, wal::replicable)
+                : null;
         this.newestType = hello.newestType();
         this.lastReceivedMillis = nowMillis;
         this.keepaliveMillis = nowMillis;
@@ -246,8 +257,15 @@ public final class ReplicaFeed {
         pin = held;
         acknowledged = position;
         hasReportedOffset = true;
-        peer.send(reply);
+        answerPsync(reply);
         goOnline(position);
+    }
+
+    private void answerPsync(String reply) {
+        if (document != null) {
+            document.sendIfChanged();
+        }
+        peer.send(reply);
     }
 
     private void goOnline(long position) throws IOException {
@@ -295,7 +313,7 @@ public final class ReplicaFeed {
         acknowledged = offset;
         resyncAnnounced = true;
         if (isPsync) {
-            peer.send("+FULLRESYNC " + replicationId + " " + offset + "\r\n");
+            answerPsync("+FULLRESYNC " + replicationId + " " + offset + "\r\n");
         }
         state(State.SEND_SNAPSHOT, "offset=" + offset);
         return true;
@@ -406,6 +424,17 @@ public final class ReplicaFeed {
         }
     }
 
+    /** Sends a message if the replica has announced its capability and keeps up. May be called from any thread. */
+    void offer(String capability, String line) {
+        if (accepts(capability) && messages.offer(line)) {
+            wake();
+        }
+    }
+
+    boolean accepts(String capability) {
+        return state == State.ONLINE && hello.accepts(capability);
+    }
+
     /** Sends new data at once if the caller is the connection's thread. May be called from any thread. */
     void sendIfOnThread() {
         if (state == State.ONLINE && pumpedTo < wal.replicable() && peer.isCurrentThread()) {
@@ -441,10 +470,12 @@ public final class ReplicaFeed {
         try {
             while (peer.isWritable()) {
                 verifyAhead(from);
-                long maxBytes = attached == null ? REGION_BYTES : attached.advanceTo(sentPosition);
+                long maxBytes = document == null ? REGION_BYTES : document.advanceTo(sentPosition);
+                maxBytes = attached == null ? maxBytes : Math.min(maxBytes, attached.advanceTo(sentPosition));
+                maxBytes = Math.min(maxBytes, messages.advanceTo(sentPosition));
                 maxBytes = Math.min(maxBytes, heartbeats.advanceTo(sentPosition));
                 maxBytes = hints == null ? maxBytes : Math.min(maxBytes, hints.advanceTo(sentPosition));
-                Region region = from.next((int) Math.min(maxBytes, REGION_BYTES));
+                Region region = maxBytes == 0 ? null : from.next((int) Math.min(maxBytes, REGION_BYTES));
                 if (region == null) {
                     return;
                 }

@@ -11,6 +11,7 @@ import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.peer.StreamMessages;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Voter;
@@ -70,6 +71,7 @@ public final class ReplicaFeeds {
     private final AckWaiters waiters = new AckWaiters(this);
     private final FullSyncBackoff fullSyncBackoff = new FullSyncBackoff();
     private final TypeSupport typeSupport = new TypeSupport();
+    private final StreamMessages messages = new StreamMessages();
     private final LongAdder sentBytes = new LongAdder();
     private final Map<Resync.Reason, LongAdder> decisions = new EnumMap<>(Resync.Reason.class);
     private final Queue<byte[][]> outOfBand = new ConcurrentLinkedQueue<>();
@@ -82,6 +84,7 @@ public final class ReplicaFeeds {
     private volatile @Nullable String lastRefused;
     private volatile long askedTo; // offset of the last GETACK, whose answer covers all earlier data
     private volatile long askedSyncedTo;
+    private volatile long pingAt = -1; // a ping is due while the WAL ends here
     private volatile boolean quiet;
     private volatile boolean isClosed;
     private long pingedMillis; // confined to the ticking thread
@@ -573,6 +576,27 @@ public final class ReplicaFeeds {
         }
     }
 
+    /** What this node sends and accepts outside the WAL. */
+    public StreamMessages messages() {
+        return messages;
+    }
+
+    /** Whether an online replica handles the messages of a name. */
+    public boolean hasReceiver(String name) {
+        return feeds.stream().anyMatch(feed -> feed.accepts(Capabilities.MESSAGE + name));
+    }
+
+    /**
+     * Sends a message to the online replicas that handle its name, or drops it for those that are slow. It does not block.
+     *
+     * @param text one line of at most 60,000 ASCII characters
+     */
+    public void offer(String name, String text) {
+        String capability = Capabilities.MESSAGE + name;
+        String line = "+" + capability + " " + text + "\r\n";
+        feeds.forEach(feed -> feed.offer(capability, line));
+    }
+
     /** Makes every feed send what it has not sent yet. */
     public void wakeAll() {
         for (ReplicaFeed feed : feeds) {
@@ -666,7 +690,7 @@ public final class ReplicaFeeds {
         }
         waiters.tick(now);
         checkpoints.tick();
-        ping(now, current.pingPeriodMillis());
+        pingIfDue();
         boolean keepsOffset =
                 quiet || engine.context().admission().isPaused(); // a replica may be catching up with a fixed offset
         long committed = keepsOffset ? -1 : engine.context().committed().takeUnrecorded();
@@ -680,9 +704,17 @@ public final class ReplicaFeeds {
         quiet = on;
     }
 
-    private void ping(long now, long periodMillis) {
+    /** Makes a ping due for as long as the WAL ends at an offset. */
+    public void requestPingAt(long offset) {
+        pingAt = offset;
+    }
+
+    /** Logs a ping if one is due. It must be called on the thread that calls {@link #tick}. */
+    public void pingIfDue() {
+        long now = clock.monotonicMillis();
         // After a failed append, a ping shows whether the fault lasts, also if no client writes.
-        boolean isDue = now - pingedMillis >= periodMillis
+        boolean isDue = now - pingedMillis >= settings.get().pingPeriodMillis()
+                || engine.offset() == pingAt
                 || engine.keyspace().appender().hasFailedAppend();
         if (isDue && !engine.isReplica() && !quiet && !feeds.isEmpty()) {
             pingedMillis = now;

@@ -46,6 +46,7 @@ public record ReplicaHello(
         NOTHING
     }
 
+    private static final int MAX_CAPABILITIES = 64;
     private static final Set<String> FLAGS = Set.of(
             "eof",
             "psync2",
@@ -53,6 +54,7 @@ public record ReplicaHello(
             Capabilities.BACKUP_FOLLOWER,
             Capabilities.READ_PROBES,
             Capabilities.REPLAY_HINTS,
+            Capabilities.SHARED_DOCUMENT,
             Capabilities.HEARTBEATS);
 
     /** The defaults for a replica that announced nothing. */
@@ -97,7 +99,12 @@ public record ReplicaHello(
 
     /** Whether it accepts {@link Capabilities#REPLAY_HINTS}. */
     boolean replayHints() {
-        return heartbeats() && capabilities.contains(Capabilities.REPLAY_HINTS);
+        return accepts(Capabilities.REPLAY_HINTS);
+    }
+
+    /** Whether it accepts the messages of a capability in the stream. */
+    boolean accepts(String capability) {
+        return heartbeats() && capabilities.contains(capability);
     }
 
     /** Whether it is a Cairn node of any release. */
@@ -153,6 +160,7 @@ public record ReplicaHello(
                 known.equals(Capabilities.SNAPSHOT_CHUNKS) || known.startsWith(Capabilities.SNAPSHOT_CHUNKS + ":");
         Set<String> announced = new HashSet<>(capabilities);
         if (FLAGS.contains(known)
+                || (known.matches(Capabilities.MESSAGE + "[a-z-]{1,32}") && announced.size() < MAX_CAPABILITIES)
                 || known.matches(Capabilities.TYPES + "[0-9]{1,2}")
                 || known.startsWith(Capabilities.JSON_DIALECTS)) {
             announced.add(known);

@@ -73,6 +73,7 @@ final class Handshake {
     private final boolean acceptsMessages;
     private boolean answersHeartbeats;
     private boolean offersSecondConnection;
+    private List<String> messageCapabilities = List.of();
     private long primaryOffset;
 
     /**
@@ -153,6 +154,11 @@ final class Handshake {
     /** Also announces that this node can take a snapshot on a second connection. */
     void offerSecondConnection() {
         offersSecondConnection = true;
+    }
+
+    /** Also announces the capabilities for further messages. */
+    void offerMessages(List<String> capabilities) {
+        messageCapabilities = capabilities;
     }
 
     /** Whether the primary is a Cairn node of any release. */
@@ -293,6 +299,7 @@ final class Handshake {
         if (acceptsMessages) {
             awaited.add(Step.HEARTBEATS);
             messages.add(command("REPLCONF", "capa", Capabilities.HEARTBEATS));
+            messageCapabilities.forEach(capability -> replconf(messages, "capa", capability));
         }
         replconf(
                 messages,

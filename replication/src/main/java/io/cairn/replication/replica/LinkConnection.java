@@ -27,6 +27,7 @@ final class LinkConnection {
     final LinkTimeout timeout;
     final Backoff backoff;
     final ResyncPolicy policy;
+    final DocumentReception document;
 
     private final Engine engine;
     private final Clock clock;
@@ -47,6 +48,7 @@ final class LinkConnection {
         this.timeout = new LinkTimeout(context.settings());
         this.backoff = new Backoff(context.random());
         this.policy = new ResyncPolicy(forceFullResync);
+        this.document = new DocumentReception(context.messages(), this::isFollowed);
     }
 
     LinkState state() {
@@ -129,6 +131,7 @@ final class LinkConnection {
     /** Ends the current attempt, and closes its connection. */
     void close() {
         attempt++;
+        document.clear();
         PeerChannel open = channel;
         channel = null;
         if (open != null) {

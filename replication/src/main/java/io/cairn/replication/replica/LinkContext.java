@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.peer.StreamMessages;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -21,6 +22,7 @@ import java.util.function.Supplier;
  * @param snapshots runs tasks that receive snapshots, each on its own thread
  * @param settings supplies the current settings
  * @param random uniformly random longs, for jitter
+ * @param messages receives what the primary sends outside the WAL
  */
 public record LinkContext(
         Engine engine,
@@ -30,7 +32,8 @@ public record LinkContext(
         Executor snapshots,
         Supplier<ReplicationSettings> settings,
 
-        LongSupplier random) {
+        LongSupplier random,
+        StreamMessages messages) {
     Clock clock() {
         return engine.clock();
     }

@@ -68,6 +68,7 @@ final class Negotiation {
         if (fullResync.wantsSecondConnection() && !takeOver.isPending()) {
             begun.offerSecondConnection();
         }
+        begun.offerMessages(context.messages().capabilities());
         handshake = begun;
         link.enter(LinkState.HANDSHAKE, "connected");
         link.send(begun.ping());
@@ -170,6 +171,9 @@ final class Negotiation {
 
     /** Handles a reply in the state PSYNC. */
     void psyncAnswered(String line) throws IOException, Handshake.RefusedException {
+        if (line.startsWith("+") && link.document.take(line.substring(1))) {
+            return;
+        }
         // The next attempt finds the common offset.
         if (takeOver.isAnswered(line) && (!line.startsWith("+CONTINUE") || link.quorum.isInGroup())) {
             control.disconnect("replica replied to PSYNC FAILOVER with " + line);

@@ -139,6 +139,9 @@ final class Streaming {
     }
 
     private void onMessage(String text) {
+        if (link.document.take(text) || context.messages().deliver(text)) {
+            return;
+        }
         if (!text.startsWith(Capabilities.HEARTBEAT)) {
             link.quorum.received(text);
         } else if (text.matches("\\w+ -?[0-9]{1,18} [0-9]{1,18}( .*)?")) {

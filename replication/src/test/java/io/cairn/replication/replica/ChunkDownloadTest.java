@@ -25,6 +25,7 @@ import io.cairn.replication.EngineNode;
 import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.peer.StreamMessages;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.replication.quorum.VoterState;
 import io.cairn.snapshot.chunk.Chunk;
@@ -172,7 +173,7 @@ class ChunkDownloadTest {
                 new Network(),
                 onSnapshot::add,
                 () -> ReplicationSettings.defaults(1),
-                () -> 0);
+                () -> 0, new StreamMessages());
         Voter voter = new Voter(new EngineNode(engine, () -> QuorumSettings.DEFAULTS), VoterState.NONE);
         link = new ReplicaLink(
                 "primary",

@@ -17,6 +17,7 @@ import io.cairn.replication.EngineNode;
 import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.peer.StreamMessages;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.replication.quorum.VoterState;
 import io.cairn.snapshot.rdb.RdbHeader;
@@ -95,7 +96,7 @@ class ReplicaLinkTest {
                         new Network(),
                         onSnapshot::add,
                         settings,
-                        () -> 0),
+                        () -> 0, new StreamMessages()),
                 new Voter(new EngineNode(engine, () -> QuorumSettings.DEFAULTS), VoterState.NONE),
                 catchUp,
                 promotion,

@@ -154,7 +154,8 @@ final class SimulatedNode {
                         new Network(),
                         this::startTask,
                         () -> settings,
-                        world.random()::nextLong),
+                        world.random()::nextLong,
+                        feeds.messages()),
                 () -> QuorumSettings.DEFAULTS,
                 () -> true,
                 (host, toPort) -> {});

@@ -113,7 +113,8 @@ public final class ReplicationService implements AutoCloseable {
                         network,
                         snapshots,
                         this::settings,
-                        () -> ThreadLocalRandom.current().nextLong()),
+                        () -> ThreadLocalRandom.current().nextLong(),
+                        feeds.messages()),
                 this::quorumSettings,
                 this::isManaged,
                 this::primaryChanged);

@@ -1,0 +1,39 @@
+package io.cairn.replication.peer;
+
+import java.io.IOException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A small ASCII text that is replicated in order with the WAL, but is not part of it.
+ *
+ * <ul>
+ *   <li>Only a leading primary changes the text, and stores it durably before {@link #text} returns it.
+ *   <li>A node sends its text before any snapshot, and before any byte that it has logged after the change.
+ *   <li>A node replaces its text, durably, with that of the node that it follows or fetches from before it reads on.
+ * </ul>
+ *
+ * <p>A WAL that has a byte from after a change therefore implies the change. Once such a byte is committed, every later
+ * primary has the change, although elections know nothing of the document and the document has no version.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public interface SharedDocument {
+    /** The maximum length of the text. */
+    int MAX_LENGTH = 2 << 20;
+
+    /** The stored text, or null if this node has none, in which case its replicas keep theirs. It must not block. */
+    @Nullable
+    String text();
+
+    /** Whether the node with this ID may receive the text. It must not block. */
+    boolean isReadableBy(String node);
+
+    /**
+     * Stores the text of the node that this one follows. It is called on the link thread.
+     *
+     * @param isFollowed whether that is still so. It must be asked under the lock that guards a primary's changes
+     * @throws IOException if the text is invalid or cannot be stored, which closes the link
+     */
+    void replace(String text, BooleanSupplier isFollowed) throws IOException;
+}

@@ -1,0 +1,61 @@
+package io.cairn.replication.peer;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What other subsystems of a node send to its replicas outside the WAL: named messages, which may be dropped, and one
+ * {@link SharedDocument}, which may not. A replica announces a capability for each, so register them before it connects.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class StreamMessages {
+    private final Map<String, Consumer<String>> handlers = new ConcurrentSkipListMap<>();
+    private volatile @Nullable SharedDocument document;
+
+    /** Creates a registry without messages and without a document. */
+    public StreamMessages() {}
+
+    /**
+     * Accepts the messages of a name, which consists of lowercase letters and hyphens. The handler receives their text on
+     * the link thread, and must not block.
+     */
+    public void handle(String name, Consumer<String> handler) {
+        handlers.put(name, handler);
+    }
+
+    /** Sets the document that this node sends and accepts. */
+    public void share(SharedDocument shared) {
+        document = shared;
+    }
+
+    /** The document, or null if this node takes no part in sharing one. */
+    public @Nullable SharedDocument document() {
+        return document;
+    }
+
+    /** The capabilities that this node announces as a replica. */
+    public List<String> capabilities() {
+        return Stream.concat(
+                        handlers.keySet().stream().map(name -> Capabilities.MESSAGE + name),
+                        Stream.ofNullable(document).map(shared -> Capabilities.SHARED_DOCUMENT))
+                .toList();
+    }
+
+    /** Passes a message to its handler. Returns false if it has none. */
+    public boolean deliver(String message) {
+        if (!message.startsWith(Capabilities.MESSAGE)) {
+            return false;
+        }
+        String[] parts = message.substring(Capabilities.MESSAGE.length()).split(" ", 2);
+        Consumer<String> handler = handlers.get(parts[0]);
+        if (handler != null) {
+            handler.accept(parts.length > 1 ? parts[1] : "");
+        }
+        return handler != null;
+    }
+}

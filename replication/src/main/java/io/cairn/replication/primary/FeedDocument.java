@@ -1,0 +1,59 @@
+package io.cairn.replication.primary;
+
+import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.SharedDocument;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the {@link SharedDocument} to one replica, ahead of everything that was logged after its last change.
+ *
+ * <p><i>Confined to the connection's thread.</i>
+ */
+final class FeedDocument {
+    /** In Base64, a part fits into the longest line that a replica accepts before the stream begins. */
+    private static final int PART_LENGTH = 9 << 10;
+
+    private final SharedDocument document;
+    private final String node;
+    private final PeerChannel peer;
+    private final LongSupplier walEnd;
+    private @Nullable String sent;
+    private long coveredTo; // a record boundary; the replica has been sent every change that precedes it
+
+    FeedDocument(SharedDocument document, String node, PeerChannel peer, LongSupplier walEnd) {
+        this.document = document;
+        this.node = node;
+        this.peer = peer;
+        this.walEnd = walEnd;
+    }
+
+    /** Sends the document if it is due at a position, and returns how many bytes may be sent from there, possibly 0. */
+    long advanceTo(long position) {
+        if (position >= coveredTo) {
+            coveredTo = Math.max(position, walEnd.getAsLong()); // read before the document
+            sendIfChanged();
+        }
+        return coveredTo - position;
+    }
+
+    /** Must also be called before the reply to PSYNC, and after the checkpoint of a full resync has been taken. */
+    void sendIfChanged() {
+        String text = document.text();
+        if (text != null && !text.equals(sent)) {
+            if (!document.isReadableBy(node)) {
+                return;
+            }
+            for (int from = 0; from < text.length(); from += PART_LENGTH) {
+                byte[] part = text.substring(from, Math.min(text.length(), from + PART_LENGTH))
+                        .getBytes(StandardCharsets.US_ASCII);
+                peer.send("+" + Capabilities.DOCUMENT + Base64.getEncoder().encodeToString(part) + "\r\n");
+            }
+            peer.send("+" + Capabilities.DOCUMENT_END + "\r\n");
+        }
+        sent = text; // also if it is equal, so that the next comparison finds the same object
+    }
+}

@@ -1,0 +1,65 @@
+package io.cairn.replication.replica;
+
+import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.peer.SharedDocument;
+import io.cairn.replication.peer.StreamMessages;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Assembles the parts of a {@link SharedDocument} that arrive on a link, and stores it.
+ *
+ * <p><i>Confined to the link thread.</i>
+ */
+final class DocumentReception {
+    private final StreamMessages messages;
+    private final BooleanSupplier isFollowed;
+    private StringBuilder received = new StringBuilder();
+
+    DocumentReception(StreamMessages messages, BooleanSupplier isFollowed) {
+        this.messages = messages;
+        this.isFollowed = isFollowed;
+    }
+
+    /**
+     * Consumes a message if it is a part of the document, and returns whether it is.
+     *
+     * @throws UncheckedIOException if the document is invalid or cannot be stored; nothing after it may be logged
+     */
+    boolean take(String message) {
+        SharedDocument document = messages.document();
+        if (document == null || !message.startsWith(Capabilities.DOCUMENT)) {
+            return false;
+        }
+        try {
+            if (message.equals(Capabilities.DOCUMENT_END)) {
+                document.replace(received.toString(), isFollowed);
+                clear();
+            } else {
+                append(message.substring(Capabilities.DOCUMENT.length()));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e.getMessage(), e);
+        }
+        return true;
+    }
+
+    private void append(String part) throws IOException {
+        try {
+            received.append(new String(Base64.getDecoder().decode(part), StandardCharsets.US_ASCII));
+        } catch (IllegalArgumentException e) {
+            throw new IOException("the shared document is not in Base64", e);
+        }
+        if (received.length() > SharedDocument.MAX_LENGTH) {
+            throw new IOException("the shared document is longer than " + SharedDocument.MAX_LENGTH + " bytes");
+        }
+    }
+
+    /** Discards an incomplete document. */
+    void clear() {
+        received = new StringBuilder();
+    }
+}
