@@ -14,12 +14,12 @@ die() {
 SYSTEM=$(uname -s)
 case $SYSTEM in
     Linux | Darwin) ;;
-    *) die "the launcher needs Linux or macOS, not $SYSTEM: use WSL or the embedded server, see docs/start/platforms.md" ;;
+    *) die "the launcher needs Linux or macOS, not $SYSTEM: use WSL or the embedded server, see docs/start/install.md" ;;
 esac
 
 # require_linux: ends a script that cannot run on macOS.
 require_linux() {
-    [ "$SYSTEM" = Linux ] || die "this needs Linux; on macOS, run bin/cairn-server in a checkout, see docs/start/platforms.md"
+    [ "$SYSTEM" = Linux ] || die "this needs Linux; on macOS, run bin/cairn-server in a checkout, see docs/start/install.md"
 }
 
 # install_hint DEBIAN-PACKAGE HOMEBREW-FORMULA: prints how to install a missing program.

@@ -1,5 +1,5 @@
 # Prometheus alerting rules. Add this file to rule_files, and name the job that scrapes the servers "cairn".
-# The description of each alert says how to respond. docs/operate/monitoring.md lists the problem and reason codes.
+# The description of each alert says how to respond. docs/reference/info.md lists the problem and reason codes.
 groups:
   - name: cairn
     rules:
@@ -43,7 +43,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is rejecting requests: {{ $labels.reason }}"
-          description: "{{ $value | humanize }} rejections in 5 minutes. docs/operate/monitoring.md explains each reason."
+          description: "{{ $value | humanize }} rejections in 5 minutes. docs/reference/info.md explains each reason."
 
       - alert: CairnDiskFullSoon
         expr: >

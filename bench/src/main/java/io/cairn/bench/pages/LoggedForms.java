@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Generates the table in {@code docs/operate/replication.md} that shows how commands are written to the WAL. */
+/** Generates the table in {@code docs/reference/logged-commands.md} that shows how commands are written to the WAL. */
 final class LoggedForms {
     private LoggedForms() {}
 

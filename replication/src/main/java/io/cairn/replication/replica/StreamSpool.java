@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * A queue of bytes on disk, which holds the replication stream until the snapshot that precedes it is installed.
  *
  * <p>The files are unlinked when they are opened, so a crash leaves nothing behind, and each is released as soon as it has
- * been read. They grow with the queue, so that even a terabyte takes only about a hundred descriptors.
+ * been read. They grow with the queue up to 256 MiB, so a long queue takes four descriptors per GiB.
  *
  * <p><i>Confined to the link thread</i>, except for {@link #bytes}.
  */

@@ -156,12 +156,17 @@ final class ExampleRunner implements AutoCloseable {
         runExamples(page, selected);
     }
 
-    private void runExamples(String page, List<Example> examples) throws IOException {
+    /** Writes the files that a page shows. */
+    void writeFiles(String page) throws IOException {
         for (Example example : Example.of(page)) {
             if (!example.fileName().isEmpty()) {
                 Files.writeString(directory.resolve(example.fileName()), localized(example.text()));
             }
         }
+    }
+
+    private void runExamples(String page, List<Example> examples) throws IOException {
+        writeFiles(page);
         for (Example example : examples) {
             if (matches(EXCLUDED_BLOCKS, example.text())) {
                 continue;

@@ -177,7 +177,7 @@ class LauncherIT {
         assertEquals(1, result.status());
         assertEquals(
                 "cairn-server: the launcher needs Linux or macOS, not MINGW64_NT: use WSL or the embedded server,"
-                        + " see docs/start/platforms.md\n",
+                        + " see docs/start/install.md\n",
                 result.errors());
     }
 

@@ -42,7 +42,6 @@ class ManualIT {
             "docs/operate/backup.md",
             "docs/operate/cluster.md",
             "docs/operate/troubleshooting.md",
-            "docs/operate/disk-space.md",
             "docs/operate/failover.md",
             "docs/operate/memory.md",
             "docs/start/migration.md",
@@ -95,9 +94,9 @@ class ManualIT {
         awaitText("PONG", () -> examples.run("redis-cli -p " + primaryPort + " ping || true"));
     }
 
-    /** The page starts the first of three nodes, and the other two start from the same file. Two more pages use them. */
+    /** The page starts the first of three nodes, and the other two start from the same file. The page on memory uses them too. */
     @Test
-    void operations() throws IOException {
+    void production() throws IOException {
         examples.substitute("/etc/cairn/cairn.conf", "cairn.conf");
         examples.before(
                 "cairn server /etc",
@@ -120,7 +119,6 @@ class ManualIT {
                 () -> awaitText("north ridge", () -> examples.run("redis-cli -p 6390 get trail:1 || true")));
         examples.runPage("docs/operate/production.md");
         examples.runPage("docs/operate/memory.md");
-        examples.runPage("docs/operate/disk-space.md");
     }
 
     @Test
@@ -129,7 +127,7 @@ class ManualIT {
     }
 
     @Test
-    void corruption() throws IOException {
+    void troubleshooting() throws IOException {
         examples.run("cairn server --dir /var/lib/cairn");
         examples.run("redis-cli set trail:1 ridge");
         examples.before("cairn salvage", () -> examples.stop(6379));

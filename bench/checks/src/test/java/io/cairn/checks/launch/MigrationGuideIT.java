@@ -33,7 +33,8 @@ class MigrationGuideIT {
             "Inspect the data afterwards",
             "Migrate back to Redis or Valkey",
             "Verify the migration");
-    private static final List<String> CLUSTER = List.of("Replace a cluster", "Go to production", "Several shards");
+    private static final List<String> CLUSTER = List.of("Replace a cluster", "Several shards");
+    private static final List<Integer> GROUP_PORTS = List.of(6379, 7012, 7013);
 
     @TempDir(factory = ManualIT.ShortPath.class)
     Path directory;
@@ -112,7 +113,8 @@ class MigrationGuideIT {
             }
         }
         assertEquals(900, keys);
-        prepareProduction("cairn load");
+        writeProductionFile();
+        examples.before("--rdb cairn.rdb", this::goToProduction);
         examples.runSections(PAGE, CLUSTER);
         assertInProduction(900, "trail:1", "north");
     }
@@ -134,8 +136,8 @@ class MigrationGuideIT {
             examples.runSections(PAGE, List.of("Verify the migration"));
             examples.stop(6379);
             examples.stop(7000);
-            prepareProduction("cairn server");
-            examples.runSections(PAGE, List.of("Go to production"));
+            writeProductionFile();
+            goToProduction();
             assertInProduction(100_001, "counter", Long.toString(count));
         }
     }
@@ -155,41 +157,39 @@ class MigrationGuideIT {
         }
     }
 
-    /** The guide starts the first node. The others start here, from copies of its file. */
-    private void prepareProduction(String firstUse) {
-        examples.substitute("--config /etc/cairn/cairn.conf", "--config cairn.conf");
-        examples.substitute("server /etc/cairn/cairn.conf", "server cairn.conf --port 7000 --group-enabled yes");
-        examples.substitute("10.0.0.2:7000", "127.0.0.1:7012");
-        examples.substitute("10.0.0.3:7000", "127.0.0.1:7013");
-        examples.before(
-                firstUse,
-                () -> Files.write( // the machine may stall
-                        directory.resolve("cairn.conf"),
-                        List.of(
-                                "cluster-node-timeout " + Await.PATIENCE_MILLIS,
-                                "cluster-manual-failover-timeout " + Await.PATIENCE_MILLIS,
-                                "min-replicas-ack-timeout " + Await.PATIENCE_MILLIS,
-                                "min-replicas-max-lag " + Await.PATIENCE_MILLIS / 1000),
-                        StandardOpenOption.APPEND));
-        examples.before("group create", () -> {
-            for (int node = 2; node <= 3; node++) {
-                Files.copy(directory.resolve("cairn.conf"), directory.resolve(node + ".conf"));
-                examples.run("cairn server " + node + ".conf --port 701" + node + " --dir /var/lib/node-" + node
-                        + " --archive-dir /backup/cairn/node-" + node + " --group-enabled yes --primary-port 640"
-                        + node);
-            }
-        });
-        examples.before("cairn status", () -> {
-            for (int port : new int[] {7000, 7012, 7013}) {
-                awaitText("quorum_members:3", () -> examples.run("redis-cli -p " + port + " info replication"));
-            }
-            awaitText("Health ok", () -> examples.run("cairn status -p 7000 || true"));
-        });
+    private void writeProductionFile() throws IOException {
+        examples.writeFiles("docs/operate/production.md");
+        examples.substitute("/etc/cairn/cairn.conf", "cairn.conf");
+        Files.write( // the machine may stall
+                directory.resolve("cairn.conf"),
+                List.of(
+                        "cluster-node-timeout " + Await.PATIENCE_MILLIS,
+                        "cluster-manual-failover-timeout " + Await.PATIENCE_MILLIS,
+                        "min-replicas-ack-timeout " + Await.PATIENCE_MILLIS,
+                        "min-replicas-max-lag " + Await.PATIENCE_MILLIS / 1000),
+                StandardOpenOption.APPEND);
+    }
+
+    /** Sets up three nodes from the production file. The first has the migrated directory, and the others are empty. */
+    private void goToProduction() throws IOException {
+        examples.run("cairn server cairn.conf --group-enabled yes");
+        for (int node = 2; node <= 3; node++) {
+            Files.copy(directory.resolve("cairn.conf"), directory.resolve(node + ".conf"));
+            examples.run("cairn server " + node + ".conf --port 701" + node + " --dir /var/lib/node-" + node
+                    + " --archive-dir /backup/cairn/node-" + node
+                    + " --metrics-port 0 --group-enabled yes --primary-port 640" + node);
+        }
+        examples.run("export REDISCLI_AUTH=PASSWORD");
+        examples.run("cairn group create 127.0.0.1:6379 127.0.0.1:7012 127.0.0.1:7013");
+        for (int port : GROUP_PORTS) {
+            awaitText("quorum_members:3", () -> examples.run("redis-cli -p " + port + " info replication"));
+        }
+        awaitText("Health ok", () -> examples.run("cairn status -p 6379 || true"));
     }
 
     /** Every node has all keys, and another one can take over. */
     private void assertInProduction(long keys, String key, String value) throws IOException {
-        for (int port : new int[] {7000, 7012, 7013}) {
+        for (int port : GROUP_PORTS) {
             awaitText("(integer) " + keys + "\n", () -> examples.run("redis-cli -p " + port + " dbsize"));
         }
         examples.run("redis-cli -p 7012 group failover");

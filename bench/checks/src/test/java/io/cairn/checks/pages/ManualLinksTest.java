@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks that the files, headings and classes to which the manual refers exist. */
 class ManualLinksTest {
+    private static final String INDEX = "docs/README.md";
     private static final List<String> TOP_LEVEL_PAGES =
             List.of("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md");
 
@@ -76,10 +77,17 @@ class ManualLinksTest {
     }
 
     @Test
-    void readmeListsEveryPage() throws IOException {
+    void indexListsEveryPage() throws IOException {
         List<String> unlisted = new ArrayList<>(pages());
-        unlisted.removeAll(matches(RELATIVE_LINK, ROOT.resolve("README.md")));
-        assertEquals(List.of("README.md"), unlisted);
+        unlisted.removeAll(targets(INDEX));
+        assertEquals(List.of(INDEX), unlisted);
+    }
+
+    /** The targets of the links on a page, relative to the root of the repository. */
+    private static List<String> targets(String page) throws IOException {
+        return matches(RELATIVE_LINK, ROOT.resolve(page)).stream()
+                .map(link -> Path.of(page).resolveSibling(link).normalize().toString())
+                .toList();
     }
 
     private static boolean isPackaged(Path target) {

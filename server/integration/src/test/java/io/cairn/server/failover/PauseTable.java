@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Collects the pauses of a client, and formats them as the table in {@code docs/operate/failover.md}. */
+/** Collects the pauses of a client, and formats them as a Markdown table. */
 final class PauseTable {
     private record Pause(long millis, boolean hasFailedOver) {}
 

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The fields of INFO and CLIENT LIST are those of Redis 8.6, except for the ones that {@code docs/use/commands.md} lists. */
+/** The fields of INFO and CLIENT LIST are those of Redis 8.6, except for the ones that {@code docs/reference/info.md} lists. */
 final class InfoFieldsIT {
     /** Fields that may be 0 at one moment and not at the next, or that are rounded to 0. A young JVM has touched only part of its heap. */
     private static final String TIME_DEPENDENT = "instantaneous_.*|uptime_.*|used_cpu_.*|expire_cycle_cpu_milliseconds"
@@ -58,7 +58,7 @@ final class InfoFieldsIT {
 
     /** The fields in the rows of the manual's table that have this status. */
     private static Set<String> documented(String status) throws IOException {
-        Path page = Path.of(Objects.requireNonNull(System.getProperty("cairn.root")), "docs/use/commands.md");
+        Path page = Path.of(Objects.requireNonNull(System.getProperty("cairn.root")), "docs/reference/info.md");
         Set<String> names = new TreeSet<>();
         for (String line : Files.readAllLines(page)) {
             int end = line.indexOf(" | " + status + " | ");

@@ -32,7 +32,7 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Sends SET through a client library. The libraries are unmodified, and have the settings that {@code docs/operate/failover.md}
+ * Sends SET through a client library. The libraries are unmodified, and have the settings that {@code docs/operate/cluster.md}
  * recommends.
  *
  * <p><i>Confined to one thread.</i>

@@ -36,7 +36,7 @@ public final class Survey implements DryLoad.Listener, RdbEvents {
     private static final int MAX_REASONS = 100;
     private static final long MIB = 1 << 20;
 
-    // The rules of docs/operate/disk-space.md, and of "Sizing" and "Large values" in docs/operate/memory.md.
+    // The rules of "Sizing", "Large values" and "Disk space" in docs/operate/memory.md.
     private static final long MIN_BUDGET_BYTES = 512 * MIB;
     private static final long BUDGET_STEP_BYTES = 256 * MIB;
     private static final int BUDGET_PER_FILTER_BYTE = 3;
