@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Warms the row cache with keys, with the elements of each set, hash and sorted set, or with the rows that were hot
- * before. A sequential scan costs a tenth of the equivalent point lookups, and afterwards the caches can also prove
+ * before. A sequential scan costs far less than the equivalent point lookups, and afterwards the caches can also prove
  * that an element is absent. {@link WarmupPace} sets its speed.
  *
  * <p>Rows are added between commits, updated with any newer version from the write buffer. A scan that reports

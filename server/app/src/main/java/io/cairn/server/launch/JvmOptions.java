@@ -19,8 +19,7 @@ record JvmOptions(int java, CustomOptions custom) {
      * Native memory (write buffer, blocks, row cache) uses huge pages where the system offers them on request, and is
      * not returned to the system after each flush. The row cache and Netty allocate 4 MiB at a time, which is mapped
      * separately and does return to the system. All threads use one arena, because only the main arena grows by more
-     * than is requested: any other makes a system call for each block that RocksDB reads. docs/design/decisions.md gives the
-     * measured effect of the single arena.
+     * than is requested: any other makes a system call for each block that RocksDB reads.
      */
     static final String MALLOC_TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1"
             + ":glibc.malloc.top_pad=2097152:glibc.malloc.mmap_threshold=4194304"
@@ -98,7 +97,9 @@ record JvmOptions(int java, CustomOptions custom) {
 
     /**
      * The garbage collector and the sizes of the generations. The parallel collector has the cheapest barriers and thus
-     * the best throughput. docs/design/decisions.md has the measurements.
+     * the best throughput. A server's young generation is small, because a pause copies what survives. It grows with the
+     * heap, because each collection scans the card table of the old generation. A tool's is limited too, because touching
+     * new pages is slow.
      *
      * @param isServer whether short pauses matter more than few collections
      */
