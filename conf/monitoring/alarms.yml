@@ -43,7 +43,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is rejecting requests: {{ $labels.reason }}"
-          description: "{{ $value | humanize }} rejections in 5 minutes. docs/reference/info.md explains each reason."
+          description: "{{ $value | humanize }} rejections in 5 minutes. docs/reference/info.md#reasons explains each reason."
 
       - alert: CairnDiskFullSoon
         expr: >
@@ -85,7 +85,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has a file that fails its checksum"
-          description: "corrupt_detail in INFO persistence names the file. Check the disk, and repair the node as docs/operate/troubleshooting.md describes."
+          description: "corrupt_detail in INFO persistence names the file. Check the disk, and repair the node as docs/operate/troubleshooting.md#corruption describes."
 
       - alert: CairnReplicaDiffers
         expr: cairn_replica_check_different_replicas > 0

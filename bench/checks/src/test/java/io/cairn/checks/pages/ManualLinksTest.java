@@ -3,6 +3,7 @@ package io.cairn.checks.pages;
 import static io.cairn.checks.pages.Manual.ROOT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
@@ -14,8 +15,11 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +41,28 @@ class ManualLinksTest {
     private static final Pattern CLASS_NAME = Pattern.compile("`([A-Z]+[a-z][A-Za-z0-9]*)(\\.\\w+)?`");
 
     private static final Set<String> NOT_CAIRN_CLASSES = Set.of("SSLEngine");
+
+    /**
+     * The pages that the alerts, messages and systemd units of releases 1.0 to 1.2 name, each with the present location of
+     * its topic. Operators keep their copies of the alerting rules, so each path remains as a page with a link.
+     */
+    private static final Map<String, String> RELEASED_PATHS = Map.of(
+            "docs/backup.md", "docs/operate/backup.md",
+            "docs/cluster.md", "docs/operate/cluster.md",
+            "docs/corruption.md", "docs/operate/troubleshooting.md#corruption",
+            "docs/group.md", "docs/operate/group.md",
+            "docs/install.md", "docs/start/install.md",
+            "docs/kubernetes.md", "docs/operate/kubernetes.md",
+            "docs/migration.md", "docs/start/migration.md",
+            "docs/monitoring.md", "docs/reference/info.md#reasons",
+            "docs/operations.md", "docs/operate/troubleshooting.md#corruption",
+            "docs/platforms.md", "docs/start/install.md#macos-windows-and-alpine");
+
+    private static final Pattern SHIPPED_SOURCE = Pattern.compile("(bin|conf|packaging)/.*|.*/src/main/.*\\.java");
+
+    /** The path of a page, optionally preceded by a quoted heading or followed by an anchor. */
+    private static final Pattern PAGE_REFERENCE = Pattern.compile(
+            "(?:\"(?<heading>[\\w ]+)\\\\?\" in )?(?:(?<![/\\w])docs|doc/cairn)/(?<page>[\\w/-]+\\.md)(?:#(?<anchor>[\\w-]+))?");
 
     static List<String> pages() throws IOException {
         return Stream.concat(TOP_LEVEL_PAGES.stream(), Manual.pages().stream()).toList();
@@ -80,7 +106,46 @@ class ManualLinksTest {
     void indexListsEveryPage() throws IOException {
         List<String> unlisted = new ArrayList<>(pages());
         unlisted.removeAll(targets(INDEX));
+        unlisted.removeAll(RELEASED_PATHS.keySet());
         assertEquals(List.of(INDEX), unlisted);
+    }
+
+    @Test
+    void pathsInReleasedMessagesLeadToTheirTopics() throws IOException {
+        for (Map.Entry<String, String> path : RELEASED_PATHS.entrySet()) {
+            assertTrue(targets(path.getKey()).contains(path.getValue()), path.toString());
+        }
+    }
+
+    @Test
+    void sourcesNameCurrentPagesAndExistingHeadings() throws IOException {
+        List<String> broken = new ArrayList<>();
+        int references = 0;
+        for (Path file : repositoryFiles()) {
+            if (!SHIPPED_SOURCE.matcher(ROOT.relativize(file).toString()).matches()) {
+                continue;
+            }
+            Matcher reference = PAGE_REFERENCE.matcher(Files.readString(file));
+            while (reference.find()) {
+                references++;
+                if (!isCurrent(reference)) {
+                    broken.add(ROOT.relativize(file) + ": " + reference.group());
+                }
+            }
+        }
+        assertTrue(references > 0);
+        assertEquals(List.of(), broken);
+    }
+
+    private static boolean isCurrent(Matcher reference) throws IOException {
+        String name = "docs/" + reference.group("page");
+        Path page = ROOT.resolve(name);
+        String heading = reference.group("heading");
+        String anchor = reference.group("anchor");
+        return Files.exists(page)
+                && !RELEASED_PATHS.containsKey(name)
+                && (heading == null || matches(HEADING, page).stream().anyMatch(text -> text.startsWith(heading)))
+                && (anchor == null || anchors(page).contains(anchor));
     }
 
     /** The targets of the links on a page, relative to the root of the repository. */
@@ -112,23 +177,28 @@ class ManualLinksTest {
     }
 
     private static Set<String> topLevelClasses() throws IOException {
-        Set<String> names = new HashSet<>();
+        return repositoryFiles().stream()
+                .map(file -> file.getFileName().toString())
+                .filter(name -> name.endsWith(".java"))
+                .map(name -> name.substring(0, name.lastIndexOf('.')))
+                .collect(Collectors.toSet());
+    }
+
+    private static List<Path> repositoryFiles() throws IOException {
+        List<Path> files = new ArrayList<>();
         Files.walkFileTree(ROOT, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
-                boolean isOutput = directory.endsWith("target") || directory.endsWith(".git");
+                boolean isOutput = Stream.of("target", ".git", "node_modules").anyMatch(directory::endsWith);
                 return isOutput ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
             }
 
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                String name = file.getFileName().toString();
-                if (name.endsWith(".java")) {
-                    names.add(name.substring(0, name.lastIndexOf('.')));
-                }
+                files.add(file);
                 return FileVisitResult.CONTINUE;
             }
         });
-        return names;
+        return files;
     }
 }
