@@ -9,5 +9,5 @@ export default [
     files: ["server/monitoring/**/*.js"],
     languageOptions: { sourceType: "script", globals: { ...globals.browser, Chart: "readonly" } }
   },
-  { files: ["server/{frameworks,integration}/**/*.js"], languageOptions: { globals: globals.node } }
+  { files: ["server/{frameworks,integration}/**/*.js", "packaging/site/*.js"], languageOptions: { globals: globals.node } }
 ];

@@ -41,8 +41,8 @@ final class ExampleRunner implements AutoCloseable {
     private static final Map<String, String> EXCLUDED_BLOCKS = Map.of(
             "\\b(apt install|systemctl|podman|docker|tar x|cairn-package)",
             "it needs root or a package, and packaging/test covers it",
-            "^(bin/cairn-test|\\.ci/run|mvn|\\$\\(bin/cairn-peers)|bin/cairn-bench",
-            "it runs the tests or the benchmarks",
+            "^(bin/cairn-test|\\.ci/run|mvn|\\$\\(bin/cairn-peers)|bin/cairn-(bench|manual)",
+            "it runs the tests, the benchmarks or the build of the site",
             "\\bhelm (install|upgrade) ",
             "it needs Kubernetes, and ChartIT covers it",
             "EmbeddedCairn|<dependency>",
