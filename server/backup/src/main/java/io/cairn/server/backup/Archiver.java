@@ -10,7 +10,7 @@ import io.cairn.engine.keyspace.state.DialectUsage;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.platform.files.FsDirectory;
 import io.cairn.platform.files.LocalFiles;
-import io.cairn.platform.threads.Threads;
+import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.CorruptBackupException;
@@ -31,7 +31,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
@@ -87,8 +86,7 @@ final class Archiver {
     private final Destination destination;
     private final Path workDir;
     private final Supplier<Settings> settings;
-    private final Thread thread = Threads.daemon("archiver", this::run);
-    private final Semaphore wakeUp = new Semaphore(0);
+    private final PeriodicTask task; // never interrupted, which would close the WAL files that it reads and syncs
     private volatile boolean closed;
     private boolean isAbandoned; // its thread may still be blocked, and must not change anything
     private volatile @Nullable Progress progress;
@@ -129,6 +127,10 @@ final class Archiver {
         this.destination = destination;
         this.workDir = workDir;
         this.settings = settings;
+        this.task = engine.context().scheduler().task("archiver", () -> retryMillis, () -> {
+            attempt();
+            return false;
+        });
     }
 
     void start() throws IOException {
@@ -140,7 +142,7 @@ final class Archiver {
         }
         progress = known != null && known.place().equals(destination.place()) ? known : null;
         hold(currentWal.get());
-        thread.start();
+        task.start();
     }
 
     /** Pins the unarchived WAL. This precedes any transfer, because the destination may block for a long time. */
@@ -215,7 +217,7 @@ final class Archiver {
      */
     synchronized Progress flush(boolean failsOnStall, Cancellation cancellation) throws IOException {
         long request = ++flushRequested;
-        wakeUp.release();
+        task.wake();
         while (flushDone < request) {
             if (closed || cancellation.isCancelled()) {
                 throw new InterruptedIOException("the server is shutting down");
@@ -377,31 +379,22 @@ final class Archiver {
 
     // ---- the archiver thread
 
-    private void run() {
-        while (!closed) {
-            long request;
-            boolean isClaim;
-            synchronized (this) {
-                request = flushRequested > flushDone ? flushRequested : 0;
-                isClaim = isClaimRequested;
-                isClaimRequested = false;
-            }
-            busySinceNanos = clock.monotonicNanos();
-            isBusy = true;
-            try {
-                succeeded(round(request > 0, isClaim) ? request : 0);
-            } catch (IOException | RuntimeException e) {
-                failed(request, e);
-            } finally {
-                isBusy = false;
-            }
-            try { // never interrupted: that would close the WAL files that this thread reads and syncs
-                if (wakeUp.tryAcquire(retryMillis, TimeUnit.MILLISECONDS)) {
-                    wakeUp.drainPermits();
-                }
-            } catch (InterruptedException e) {
-                return;
-            }
+    private void attempt() {
+        long request;
+        boolean isClaim;
+        synchronized (this) {
+            request = flushRequested > flushDone ? flushRequested : 0;
+            isClaim = isClaimRequested;
+            isClaimRequested = false;
+        }
+        busySinceNanos = clock.monotonicNanos();
+        isBusy = true;
+        try {
+            succeeded(round(request > 0, isClaim) ? request : 0);
+        } catch (IOException | RuntimeException e) {
+            failed(request, e);
+        } finally {
+            isBusy = false;
         }
     }
 
@@ -674,7 +667,7 @@ final class Archiver {
     /** Asks the thread to stop. The next process sends any remaining WAL. */
     void end() {
         closed = true;
-        wakeUp.release();
+        task.stop();
     }
 
     /**
@@ -682,21 +675,11 @@ final class Archiver {
      * abandoned.
      */
     boolean awaitEnd(long millis) {
-        boolean hasEnded = hasEnded(thread, millis);
+        boolean hasEnded = task.join(millis);
         synchronized (this) {
             isAbandoned = true;
             unpin();
         }
         return hasEnded;
-    }
-
-    /** Whether a thread terminates within a time. An interrupt stops the wait and stays set. */
-    static boolean hasEnded(Thread thread, long millis) {
-        try {
-            thread.join(Math.max(1, millis));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        return !thread.isAlive();
     }
 }

@@ -488,7 +488,7 @@ public final class BackupService implements AutoCloseable {
             hasEnded = archiver.awaitEnd(CANCEL_MILLIS);
         }
         Thread base = taking;
-        hasEnded &= base == null || Archiver.hasEnded(base, CANCEL_MILLIS);
+        hasEnded &= base == null || Threads.join(base, CANCEL_MILLIS);
         if (!hasEnded) {
             LOG.warn("the archive is not responding; archiving resumes at the next start");
         }

@@ -101,6 +101,11 @@ public final class PeriodicTask {
         Threads.join(thread);
     }
 
+    /** Like {@link #join()}, but gives up after a timeout in real time. Returns whether the thread has terminated. */
+    public boolean join(long timeoutMillis) {
+        return Threads.join(thread, timeoutMillis);
+    }
+
     // ---- the task's thread
 
     private void run() {

@@ -117,6 +117,16 @@ public final class Threads {
         }
     }
 
+    /** Returns whether a thread terminates within a timeout. An interrupt ends the wait and stays set. */
+    public static boolean join(Thread thread, long timeoutMillis) {
+        try {
+            thread.join(Math.max(1, timeoutMillis));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return !thread.isAlive();
+    }
+
     /** Waits on a monitor, which the caller holds, while the condition is true. Preserves the caller's interrupt status. */
     public static void waitWhile(Object monitor, BooleanSupplier condition) {
         boolean interrupted = false;
