@@ -36,7 +36,7 @@ final class NetworkIsolationIT {
 
     @Test
     void childProcessesAreIsolated(@TempDir Path directory) throws IOException {
-        assertTrue(JavaCommand.of(List.of(), "Main", List.of()).contains(hostsOption()));
+        assertTrue(JavaCommand.withoutArchive(List.of(), "Main", List.of()).contains(hostsOption()));
         try (Shell shell = new Shell(directory)) {
             assertIsolated(parse(shell.run("env -0")));
         }

@@ -21,7 +21,7 @@ final class ProductionOptionsIT {
 
     @Test
     void childJvmsHaveTheOptionsOfTheLauncher() {
-        assertProductionOptions(JavaCommand.of(List.of(), "Main", List.of()));
+        assertProductionOptions(JavaCommand.withoutArchive(List.of(), "Main", List.of()));
     }
 
     private static void assertProductionOptions(List<String> actual) {

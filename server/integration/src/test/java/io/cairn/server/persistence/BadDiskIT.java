@@ -78,6 +78,8 @@ final class BadDiskIT {
                                 directory.resolve("data").toString(),
                                 "--min-free-disk-bytes",
                                 "0",
+                                "--rocksdb-write-buffer-bytes", // a few thousand writes cause a flush
+                                "2mb",
                                 "--rocksdb-block-cache-bytes",
                                 "1mb",
                                 "--rocksdb-row-cache-bytes", // or all rows are there soon after the start

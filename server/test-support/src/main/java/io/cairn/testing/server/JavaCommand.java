@@ -48,7 +48,12 @@ public final class JavaCommand {
     private static final boolean IS_LINKED =
             Runtime.version().feature() >= 25 && OPTIONS.stream().noneMatch(option -> option.startsWith("--add-opens"));
 
-    private static final Path ARCHIVE = archive();
+    /** Creates the archive at its first use, which takes about ten seconds of CPU time. */
+    private static final class Archive {
+        static final Path FILE = archive();
+
+        private Archive() {}
+    }
 
     private JavaCommand() {}
 
@@ -57,13 +62,14 @@ public final class JavaCommand {
      * replaces the default one.
      */
     public static List<String> of(List<String> flags, String mainClass, List<String> arguments) {
-        List<String> all = new ArrayList<>(List.of("-XX:SharedArchiveFile=" + ARCHIVE, "-Xlog:cds*=off"));
+        List<String> all = new ArrayList<>(List.of("-XX:SharedArchiveFile=" + Archive.FILE, "-Xlog:cds*=off"));
         all.addAll(RandomStalls.childOptions());
         all.addAll(flags);
         return withoutArchive(all, mainClass, arguments);
     }
 
-    private static List<String> withoutArchive(List<String> flags, String mainClass, List<String> arguments) {
+    /** Returns the same command without the archive and the random stalls. */
+    public static List<String> withoutArchive(List<String> flags, String mainClass, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of(JAVA, "-Xmx256m"));
         boolean hasCollector = flags.stream().anyMatch(COLLECTOR);
         OPTIONS.stream()

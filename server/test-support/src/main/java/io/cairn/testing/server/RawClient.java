@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.testing.RandomStalls;
 import io.cairn.testing.peer.Await;
 import java.io.BufferedInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -93,21 +92,19 @@ public final class RawClient implements AutoCloseable {
             return readAll() + "(closed)"; // closed while we were sending
         }
         String expected = "$" + MARK.length() + "\r\n" + MARK + "\r\n";
-        ByteArrayOutputStream read = new ByteArrayOutputStream();
+        StringBuilder read = new StringBuilder();
         try {
             for (int c = in.read(); c >= 0; c = in.read()) {
-                read.write(c);
-                if (c == '\n'
-                        && read.size() >= expected.length()
-                        && read.toString(BYTES).endsWith(expected)) {
-                    String all = read.toString(BYTES);
-                    return all.substring(0, all.length() - expected.length());
+                read.append((char) c);
+                int length = read.length() - expected.length();
+                if (c == '\n' && read.indexOf(expected, length) >= 0) {
+                    return read.substring(0, length);
                 }
             }
         } catch (SocketException e) {
-            return read.toString(BYTES) + "(closed)"; // reset, because it had more to read from us
+            return read + "(closed)"; // reset, because it had more to read from us
         }
-        return read.toString(BYTES) + "(closed)";
+        return read + "(closed)";
     }
 
     /** Says that nothing more will be sent. */
