@@ -17,6 +17,7 @@ import io.cairn.engine.types.hash.Hashes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -78,6 +79,7 @@ class ExpirerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void keysDoNotWaitForTheFieldsOfALargeHash(boolean memory) throws IOException {
         try (Engine engine = open(memory)) {
             Expirer expirer = new Expirer(engine.context());

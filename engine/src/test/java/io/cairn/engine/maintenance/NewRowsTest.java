@@ -42,6 +42,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.LiveFileMetaData;
@@ -153,6 +154,7 @@ class NewRowsTest {
     }
 
     @Test
+    @Tag("full")
     void copiesMoreThanFitsInTheHeap() {
         Running running = new Running(directory.resolve("rows"));
         running.context.configure(old -> old.withMaxHeapBytes(2 << 20));

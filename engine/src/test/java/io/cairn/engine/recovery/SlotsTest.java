@@ -33,6 +33,7 @@ import io.cairn.engine.types.set.Sets;
 import io.cairn.platform.time.Clock;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.Tier;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -54,6 +55,7 @@ import java.util.function.ObjIntConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that a cluster node stores its keys by slot. */
@@ -313,9 +315,13 @@ class SlotsTest {
                 Proxy.newProxyInstance(RowStore.class.getClassLoader(), new Class<?>[] {RowStore.class}, calls);
     }
 
+    static List<Integer> failingWrites() {
+        return Tier.first(2, List.of(1, 5, 2, 3, 4, 6, 7, 8));
+    }
+
     /** The last writes come behind the step with which the slots count. */
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
+    @MethodSource("failingWrites")
     void interruptedConversionCompletesAtTheNextStart(int write) throws IOException {
         Path crashed = copies.resolve("crashed");
         try (Engine engine = open(false, false)) {

@@ -51,7 +51,10 @@ class ExplorationTest {
     }
 
     static Stream<SafetyRule> rules() {
-        return Stream.of(SafetyRule.values()).filter(rule -> Boolean.getBoolean("cairn.long") || rule.isFoundQuickly());
+        return Tier.choose(
+                        Stream.of(SafetyRule.COMMIT_WITH_A_WRITE_QUORUM, SafetyRule.ELECT_EVERY_NEW_PRIMARY),
+                        Stream.of(SafetyRule.values()))
+                .filter(rule -> Boolean.getBoolean("cairn.long") || rule.isFoundQuickly());
     }
 
     @Test

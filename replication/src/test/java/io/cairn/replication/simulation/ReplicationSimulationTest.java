@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -51,6 +52,7 @@ class ReplicationSimulationTest {
     }
 
     @Seeded(runs = 2, longRuns = 100)
+    @Tag("full")
     void aSeedDeterminesTheRun(long seed) throws Exception {
         Trace.requireRepeatable(trace -> {
                     World world = start(seed, trace);

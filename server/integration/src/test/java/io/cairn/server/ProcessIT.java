@@ -159,6 +159,7 @@ final class ProcessIT {
     }
 
     @Test
+    @Tag("full")
     void functionsAndFieldExpiriesSurviveAKill() throws Exception {
         int port = FreePort.find();
         Files.createDirectories(directory.resolve("data"));
@@ -296,6 +297,7 @@ final class ProcessIT {
 
     /** An orderly end waits for commands under way; an operator who interrupts again does not wait for it. */
     @Test
+    @Tag("full")
     void exitsImmediatelyOnASecondSigint() throws Exception {
         int port = FreePort.find();
         Files.createDirectories(directory.resolve("data"));
@@ -324,6 +326,7 @@ final class ProcessIT {
 
     /** Ten values of 25 MiB at once, where the heap has 256. */
     @Test
+    @Tag("full")
     void survivesManyLargeValues() throws Exception {
         int port = FreePort.find();
         Files.createDirectories(directory.resolve("data"));
@@ -391,6 +394,7 @@ final class ProcessIT {
     }
 
     @Test
+    @Tag("full")
     void refusesAPortInUse() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Files.createDirectories(directory.resolve("data"));

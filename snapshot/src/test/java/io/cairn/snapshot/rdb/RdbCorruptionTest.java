@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 import com.sun.management.ThreadMXBean;
 import io.cairn.snapshot.digest.DumpDigest;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.dataset.Dump;
 import io.cairn.testing.dataset.RandomDump;
 import java.io.IOException;
@@ -36,7 +37,7 @@ class RdbCorruptionTest {
     @Test
     void everyFlippedBitIsFoundByTheChecksum() throws IOException {
         for (byte[] rdb : checked()) {
-            for (int bit = 0; bit < 8 * rdb.length; bit++) {
+            for (int bit = 0; bit < 8 * rdb.length; bit += Tier.choose(7, 1)) {
                 rdb[bit / 8] ^= (byte) (1 << bit % 8);
                 int flipped = bit;
                 assertThrows(RdbException.class, () -> read(rdb, true), () -> "bit " + flipped);

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +47,7 @@ class RedisDumpIT {
                 "--maxmemory 1gb --maxmemory-policy allkeys-lru",
                 "--rdbchecksum no",
             })
+    @Tag("full")
     void readsWhatRedis70Saves(String options) throws IOException {
         String[] split = options.isEmpty() ? new String[0] : options.split(" ");
         try (RedisProcess redis = RedisProcess.start(directory, split);
@@ -113,6 +115,7 @@ class RedisDumpIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void writesWhatRedis70Loads(boolean compression) throws IOException, InterruptedException {
         for (long seed = 1; seed <= 3; seed++) {
             Dump dump = RandomDump.of(seed, 500);

@@ -1,5 +1,7 @@
 package io.cairn.testing;
 
+import java.util.List;
+
 /**
  * Tells a test how much of itself to run. The property {@code cairn.tier} names the tier, and is {@code full} unless
  * {@code bin/cairn-test} sets another. Whole classes and methods are assigned to a tier with the tags {@code smoke} and
@@ -18,5 +20,10 @@ public final class Tier {
     /** Returns {@code forFull} in a full run, and otherwise {@code forCi}, which must still reach the mechanism. */
     public static <T> T choose(T forCi, T forFull) {
         return isFull() ? forFull : forCi;
+    }
+
+    /** Returns all variants of a test in a full run, and otherwise the first {@code count}. */
+    public static <T> List<T> first(int count, List<T> variants) {
+        return choose(variants.subList(0, count), variants);
     }
 }

@@ -146,6 +146,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void measuresManyKeysInAKeptDataset() {
         String printed = print("scale --servers cairn --memory 0 --parts keys --keys 2000 --clients 3 --seconds 1"
                 + " --rounds 1 --warmup 0 --data " + directory);
@@ -163,6 +164,7 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
     void resynchronizesHashesThatClientsWrote() {
         String printed = print("applications --servers cairn --memory 0 --kinds hashes --parts partial,zipf --keys 500"
                 + " --missed-writes 200 --resync-rounds 1 --rounds 1 --clients 3 --seconds 1 --warmup 0");

@@ -129,6 +129,7 @@ class ChartIT {
     }
 
     @Test
+    @Tag("full")
     void clusterLosesNoWrite() throws Exception {
         try (Release release = new Release(api, "cluster", directory);
                 Application writer = install(release, "mode=cluster")) {
@@ -192,6 +193,7 @@ class ChartIT {
     }
 
     @Test
+    @Tag("full")
     void refusesARollbackThatWouldRemoveAMember() throws Exception {
         try (Release release = new Release(api, "rollback", directory)) {
             Program helm = release.attempt("auth.secretName=auth"); // The pods of this revision need not run.

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,6 +74,7 @@ class ClusterLauncherIT {
 
     @Test
     @Timeout(value = 4 * PATIENCE_MINUTES, unit = TimeUnit.MINUTES)
+    @Tag("full")
     void servesUntilItIsStopped() throws Exception {
         Path output = directory.resolve("output");
         Process launcher = run(output, "--dir", "data");

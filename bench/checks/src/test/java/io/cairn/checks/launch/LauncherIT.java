@@ -25,6 +25,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -110,6 +111,7 @@ class LauncherIT {
     }
 
     @Test
+    @Tag("full")
     void loadsAFileIntoTheGivenDirectory() throws Exception {
         Files.writeString(dir.resolve("commands"), "SET trail north");
         String tool = ROOT.resolve("bin/cairn-load").toString();
@@ -121,6 +123,7 @@ class LauncherIT {
 
     /** A heap that follows from the machine alone would be larger. */
     @Test
+    @Tag("full")
     void loadsWithinTheMemoryOfTheServersConfiguration() throws Exception {
         Files.writeString(dir.resolve("commands"), "SET trail north");
         Files.writeString(dir.resolve("cairn.conf"), "memory-budget 256mb\n");

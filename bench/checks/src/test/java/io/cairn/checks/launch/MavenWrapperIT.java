@@ -16,6 +16,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,6 +57,7 @@ final class MavenWrapperIT {
     }
 
     @Test
+    @Tag("full")
     void unpacksThePinnedFileWithTheJdk() throws IOException {
         assertEquals("mock Maven --version\n", run(System.getProperty("java.home"), 0));
         assertEquals(1, repository.requests.size());

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,6 +19,7 @@ final class MicroBenchmarksIT {
     private Path directory;
 
     @Test
+    @Tag("full")
     void everyListedBenchmarkHasAResult() throws IOException {
         try (Shell shell = shell()) {
             List<String> listed = shell.run("cairn-bench jmh -l")

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,6 +73,7 @@ class WebIdentityIT {
     }
 
     @Test
+    @Tag("full")
     void aRejectedTokenDoesNotFallThroughToOtherCredentials() throws IOException {
         try (MockService sts = new MockService(request -> REJECTED);
                 MockService other = new MockService(request -> response(404, ""))) {

@@ -7,6 +7,7 @@ import io.cairn.testing.interleaving.ModelCheck;
 import java.util.List;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Validate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a commit reaches every party that registered before it, while others register and leave. */
@@ -19,11 +20,13 @@ class WatchesInterleavingTest {
     }
 
     @Test
+    @Tag("full")
     void commitNeverSkipsRegisteredObserver() {
         new ModelCheck(2, 1, 1, 300).assertInvariants(Observers.class);
     }
 
     @Test
+    @Tag("full")
     void everyPartyIsNotified() {
         new ModelCheck(2, 1, 6, 100).assertInvariants(Notifications.class);
     }

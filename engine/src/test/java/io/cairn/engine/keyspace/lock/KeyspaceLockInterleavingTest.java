@@ -22,6 +22,7 @@ class KeyspaceLockInterleavingTest {
     private static final int MAX_THREADS = 3;
 
     @Test
+    @Tag("full")
     void batchNeverSlipsThroughTheClosingGate() {
         new ModelCheck(2, 1, 1, 1500).assertInvariants(Gate.class);
     }
@@ -33,6 +34,7 @@ class KeyspaceLockInterleavingTest {
     }
 
     @Test
+    @Tag("full")
     void readersShareAStripeThatNoWriterOwns() {
         new ModelCheck(2, 2, 20, 60).assertInvariants(SharedStripe.class);
         new ModelCheck(MAX_THREADS, 1, 12, 60).assertInvariants(SharedStripe.class);
@@ -44,6 +46,7 @@ class KeyspaceLockInterleavingTest {
     }
 
     @Test
+    @Tag("full")
     void threeThreadsExcludeEachOther() {
         new ModelCheck(MAX_THREADS, 1, 8, 100).assertInvariants(Batches.class);
     }

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keys and elements share one cache, which yields to the other users of the memory pool. */
@@ -35,6 +36,7 @@ class CachedRowsTest {
     private final RowCache elements = rows.of(RowCache.Kind.ELEMENTS);
 
     @Test
+    @Tag("full")
     void allMemoryGoesToTheKindOfRowsThatIsRead() {
         assertTrue(memory.bytes() < 2 * MIB, "before anything is cached: " + memory.bytes());
         int hot = ROWS * 3 / 4;
@@ -54,6 +56,7 @@ class CachedRowsTest {
     }
 
     @Test
+    @Tag("full")
     void rowsThatArePrefetchedAndUsedOnceDoNotDisplaceHotRows() {
         int hot = ROWS / 2;
         read(metas, 0, hot);

@@ -52,6 +52,7 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -516,6 +517,7 @@ final class SplitRowsTest {
     }
 
     @Seeded(runs = 1, longRuns = 20)
+    @Tag("full")
     void readersSeeMatchingValuesIfOnlyHeadsAreCached(long seed) throws Exception {
         raceReadersWithAWriter(seed, HEADS_ONLY);
     }

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import org.jetbrains.lincheck.datastructures.IntGen;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that an overwrite in place never shows a reader a torn row, or a checkpoint a later one. */
@@ -23,6 +24,7 @@ class OverwriteInterleavingTest {
     }
 
     @Test
+    @Tag("full")
     void checkpointKeepsItsRow() {
         new ModelCheck(2, 1, 4, 100).assertInvariants(Checkpoint.class);
     }

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -110,6 +111,7 @@ class LevelSizerTest {
 
     @ParameterizedTest
     @CsvSource({"true, 4.5, 1.5", "false, 10, 1.3"})
+    @Tag("full")
     void spareDiskSpaceHalvesWhatOverwritesCost(boolean hasSpace, double maxAmplification, double maxSpace)
             throws RocksDBException, IOException {
         open("");

@@ -11,6 +11,7 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.server.differential.Node;
+import io.cairn.testing.Tier;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -22,7 +23,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks that reads do not step over the same deleted rows again and again, wherever the deletions are stored. */
 class DeletedRowsTest {
@@ -90,8 +92,12 @@ class DeletedRowsTest {
         return store.stats().get("rows_skipped");
     }
 
+    static List<Arguments> flushes() {
+        return Tier.first(1, List.of(Arguments.of(true, true), Arguments.of(true, false), Arguments.of(false, false)));
+    }
+
     @ParameterizedTest
-    @CsvSource({"false, false", "true, false", "true, true"})
+    @MethodSource("flushes")
     void readsCostTheSameAfterManyDeletions(boolean flushesRows, boolean flushesDeletions) {
         for (int i = 1; i <= HISTORY + LIVE; i++) {
             for (Workload workload : WORKLOADS) {

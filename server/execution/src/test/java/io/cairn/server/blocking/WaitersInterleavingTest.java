@@ -21,6 +21,7 @@ import org.jetbrains.lincheck.datastructures.BooleanGen;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
 import org.jetbrains.lincheck.datastructures.Validate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a client is in the table exactly while it is blocked, and is answered once. */
@@ -33,11 +34,13 @@ class WaitersInterleavingTest {
             new BlockRequest(ValueType.LIST, List.of(A, B), 0, true, new byte[][] {{'x'}});
 
     @Test
+    @Tag("full")
     void arrivingClientIsFoundByWriters() {
         new ModelCheck(2, 1, 1, 150).assertInvariants(Arrivals.class);
     }
 
     @Test
+    @Tag("full")
     void clientThatIsRefusedOnArrivalLeavesNothingBehind() {
         new ModelCheck(2, 1, 1, 200).assertInvariants(Refusals.class);
     }

@@ -6,6 +6,7 @@ import io.cairn.testing.interleaving.ModelCheck;
 import org.jetbrains.lincheck.datastructures.BooleanGen;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that pauses begin, end and expire atomically. */
@@ -18,6 +19,7 @@ class PauseInterleavingTest {
     }
 
     @Test
+    @Tag("full")
     void overlappingPausesLeaveNoGap() {
         new ModelCheck(2, 2, 10, 100).assertInvariants(Overlaps.class);
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * with nothing missing.
  */
 final class ArchivingCrashIT {
-    private static final int LIVES = Tier.choose(2, 5);
+    private static final int LIVES = Tier.choose(1, 5);
     private static final int MAX_KEYS = Tier.choose(3000, 10_000);
     private static final int AT_ONCE = 50;
     private static final String VALUE = "0123456789".repeat(20);

@@ -8,6 +8,7 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.server.backup.tool.ToolRun;
 import io.cairn.server.crash.DirectoryHealth;
 import io.cairn.server.differential.RemoteSubject;
+import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks that a killed restore resumes or restarts when it is run again, and that no server starts on its partial
@@ -42,8 +43,12 @@ final class InterruptedRestoreIT {
         DirectoryHealth.requireAll(path);
     }
 
+    static List<String> modes() {
+        return Tier.first(1, List.of("--expired=as_it_was", "--as-replica"));
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"--expired=as_it_was", "--as-replica"})
+    @MethodSource("modes")
     void isCompletedByTheNextRun(String mode) throws Exception {
         Archived archived = new Archived(testbed, path);
         try (Node server = archived.start("--backup-interval", "0");

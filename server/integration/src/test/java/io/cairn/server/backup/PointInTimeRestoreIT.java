@@ -84,12 +84,14 @@ final class PointInTimeRestoreIT {
     }
 
     @Test
+    @Tag("full")
     void rowsInMemory() throws Exception {
         beforeFlushAll("memory");
     }
 
     /** Commands of all families, through a kill; what was there at some moments is found again, key by key. */
     @Seeded(runs = 1, longRuns = 3)
+    @Tag("full")
     void allFamilies(long seed) throws Exception {
         Random random = new Random(seed);
         Archived archived = new Archived(testbed, path);

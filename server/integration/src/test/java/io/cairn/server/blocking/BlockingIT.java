@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that scenarios with blocked clients produce the same replies and effects on Cairn and on a real server. */
@@ -512,6 +513,7 @@ final class BlockingIT {
     }
 
     @Test
+    @Tag("full")
     void matchesARealServerInMemory() throws IOException {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.inMemory()) {

@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Checks that each element is delivered once and in push order while many clients push and block on both event loops,
@@ -46,6 +47,7 @@ final class ConcurrentBlockingIT {
     }
 
     @Seeded(runs = 1, longRuns = 30)
+    @Tag("full")
     void everyElementIsDeliveredOnceOnDisk(long seed) throws Exception {
         try (RunningServer server = RunningServer.start("--appendfsync", "always")) {
             play(server, new Random(seed));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.PeerProgram;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
@@ -245,7 +246,7 @@ final class CommandTableIT {
             Map<String, List<?>> arguments = new TreeMap<>();
             arguments(items(peer.call("COMMAND", "DOCS")), arguments);
             arguments.keySet().retainAll(known.keySet());
-            for (int i = 0; i < 3000; i++) {
+            for (int i = 0; i < Tier.choose(1000, 3000); i++) {
                 String name = new ArrayList<>(arguments.keySet()).get(random.nextInt(arguments.size()));
                 List<String> call = new ArrayList<>(List.of(name.split("\\|")));
                 arguments.get(name).forEach(argument -> draw(random, fields(argument), call));

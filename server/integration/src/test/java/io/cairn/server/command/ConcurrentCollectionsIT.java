@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Checks that concurrent clients get the same replies as from a real server despite cache evictions, disk reads, waits
@@ -37,6 +38,7 @@ final class ConcurrentCollectionsIT {
     }
 
     @Seeded(runs = 1, longRuns = 50)
+    @Tag("full")
     void answersEachClientAsARealServerDoesWithDiskWaits(long seed) throws Exception {
         try (Peer peer = Peer.start();
                 RunningServer server = RunningServer.start(SMALL_CACHES)) {

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,6 +76,7 @@ final class CorruptCacheIT {
     }
 
     @Test
+    @Tag("full")
     void repliesIfTheRemainingKeysAreUnreadable() throws IOException {
         Path file = fill();
         try (RunningServer server = start();

@@ -27,6 +27,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -131,6 +132,7 @@ class CorruptStartupIT {
 
     /** Somebody deletes old files called *.log. */
     @Test
+    @Tag("full")
     void startsWithoutSegmentsThatOnlyReplicasNeed() throws Exception {
         try (Node server = start();
                 RespClient client = server.connect()) {
@@ -225,6 +227,7 @@ class CorruptStartupIT {
     }
 
     @Test
+    @Tag("full")
     void refusesADirectoryThatIsInUse() throws Exception {
         try (Node running = start()) {
             try (Node second = start()) {
@@ -239,6 +242,7 @@ class CorruptStartupIT {
     }
 
     @Test
+    @Tag("full")
     void corruptDumpIsRefusedAtEachStartAndNothingIsServedInstead() throws Exception {
         Path dumps = path.resolve("dumps");
         Files.createDirectories(dumps);

@@ -27,6 +27,7 @@ import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -251,6 +252,7 @@ final class CorruptionIT {
     }
 
     @Test
+    @Tag("full")
     void salvagesAClusterNodeBySlot() throws IOException {
         Path data = directory.resolve("data");
         Path salvaged = directory.resolve("salvaged");

@@ -31,6 +31,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -130,6 +131,7 @@ final class RepairCopyIT {
     /** Without caches, each value must be either intact or absent and reported. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("full")
     void keepsLargeValuesOfAllTypesCompletelyOrNotAtAll(boolean isCached) throws IOException {
         Map<ValueType, String> values = new TreeMap<>();
         List<Path> files = new ArrayList<>();
@@ -241,6 +243,7 @@ final class RepairCopyIT {
     /** The corrupt block is the only one of a small flush, and its keys are scattered over the whole keyspace. */
     @ParameterizedTest
     @CsvSource({"false,60", "true,60", "false,400"})
+    @Tag("full")
     void readsEachBlockAboutOnceIfTheCorruptRangeSpansMostKeys(boolean isCluster, int length) throws IOException {
         Path file;
         try (RunningServer server = start(StepObserver.NONE, isCluster);

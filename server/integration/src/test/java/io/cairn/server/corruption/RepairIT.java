@@ -26,6 +26,7 @@ import java.util.Random;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -367,6 +368,7 @@ final class RepairIT {
     }
 
     @Test
+    @Tag("full")
     void repairsAClusterNode() throws IOException {
         try (RunningServer server = RunningServer.clusterNode(options());
                 RespClient client = new RespClient(server.port())) {

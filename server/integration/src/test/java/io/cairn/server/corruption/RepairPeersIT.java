@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -106,6 +107,7 @@ final class RepairPeersIT {
     /** @param isResyncTried whether the operator has first applied the remedy for a single corrupt replica */
     @ParameterizedTest
     @CsvSource({"0,true", "1,false"})
+    @Tag("full")
     void theRunbookForTwoCorruptNodesLosesNoKey(String acks, boolean isResyncTried) throws IOException {
         String port = Integer.toString(FreePort.find());
         String[] ofPrimary = {"--port", port, "--min-replicas-to-ack", acks};

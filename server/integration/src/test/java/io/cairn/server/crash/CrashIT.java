@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 class CrashIT {
     private static final Logger LOG = LoggerFactory.getLogger(CrashIT.class);
     private static final int WRITERS = 3;
-    private static final int LIVES = Tier.choose(4, 10);
+    private static final int LIVES = Tier.choose(3, 10);
     private static final List<Step> STEPS = List.of(
             Step.BEFORE_APPEND,
             Step.BEFORE_ROWS,
@@ -52,11 +52,13 @@ class CrashIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
+    @Tag("full")
     void serverThatSyncsAlwaysKeepsWhatItAcknowledged(long seed) throws Exception {
         lives(seed, false, "always");
     }
 
     @Seeded(runs = 2, longRuns = 20)
+    @Tag("full")
     void serverInMemoryKeepsWhatItAcknowledged(long seed) throws Exception {
         lives(seed, true, "everysec");
     }

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
@@ -63,6 +64,7 @@ class PowerLossIT {
     }
 
     @Test
+    @Tag("full")
     void rowsInMemory() throws Exception {
         memory = true;
         record();

@@ -70,7 +70,7 @@ class ReplicaCrashIT {
                 other.succeed("SET", "xmark", "new"); // the writer's connection may have selected another database
             }
             boolean synced = false;
-            for (int life = 0; life < Tier.choose(4, 6); life++) {
+            for (int life = 0; life < Tier.choose(2, 6); life++) {
                 Step step = STEPS.get(life < 3 ? random.nextInt(STEPS.size()) : 4 + random.nextInt(STEPS.size() - 4));
                 try (Node replica = follow(data, primary, step, 1 + random.nextInt(3))) {
                     if (replica.hasStarted()) {

@@ -11,6 +11,7 @@ import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.CrashingServer;
 import io.cairn.testing.nodes.CrashingServer.Way;
 import io.cairn.testing.nodes.Node;
@@ -40,7 +41,7 @@ import org.slf4j.LoggerFactory;
 @Tag("production")
 class TortureIT {
     private static final Logger LOG = LoggerFactory.getLogger(TortureIT.class);
-    private static final int LIVES = 4;
+    private static final int LIVES = Tier.choose(2, 4);
     private static final int POWER_CUT_LIFE = 1; // every run has at least this power cut
     private static final int WRITERS = 2;
     private static final int FAMILIES_DB = 15;

@@ -140,6 +140,7 @@ class CutOverFaultsIT {
     }
 
     @Test
+    @Tag("full")
     void canBeRepeatedAfterAKillAtAnyStep() throws Exception {
         failAtEachStep(true);
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("production")
 final class DifferentialIT {
-    private static final int ROUNDS = Tier.choose(2, 5);
+    private static final int ROUNDS = Tier.choose(1, 5);
     private static final int COMMANDS = 4000;
 
     @TempDir

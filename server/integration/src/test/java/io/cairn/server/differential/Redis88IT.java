@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares Cairn with Redis 8.8, and moves data between them by payload, by file and by replication. */
@@ -171,6 +172,7 @@ final class Redis88IT {
     }
 
     @Test
+    @Tag("full")
     void restoresNackedEntriesOfAGroupThatIsTooLargeToBuffer() {
         peer.call(
                 "EVAL",

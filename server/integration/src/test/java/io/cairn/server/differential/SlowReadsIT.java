@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 /** Compares a server and its replica with Redis while their reads miss and are delayed at random. */
 @Tag("production")
 final class SlowReadsIT {
-    private static final int ROUNDS = Tier.choose(3, 8);
+    private static final int ROUNDS = Tier.choose(2, 8);
     private static final int COMMANDS = 120;
     private static final int TRANSACTIONS = 15;
     private static final int WRITERS = 3;
@@ -44,6 +44,7 @@ final class SlowReadsIT {
 
     /** Concurrent pipelines change the keys that dry runs are reading, on the primary and on the replica. */
     @Seeded(runs = 1, longRuns = 20)
+    @Tag("full")
     void replicaEqualsItsPrimary(long seed) throws Exception {
         String[] inRows = {
             "--hash-max-listpack-entries", "2", "--zset-max-listpack-entries", "2", "--set-max-intset-entries", "2"

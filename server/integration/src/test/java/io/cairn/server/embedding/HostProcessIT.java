@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.embedded.EmbeddedCairn;
+import io.cairn.testing.Tier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +31,7 @@ class HostProcessIT {
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void startsAndStopsLeakNothingAndChangeNoGlobalState() throws Exception {
-        System.out.println(run(0, "cycles", System.getProperty("cairn.embedded.cycles", "12")));
+        System.out.println(run(0, "cycles", System.getProperty("cairn.embedded.cycles", Tier.choose("4", "12"))));
     }
 
     /** A process loses its POSIX lock when it closes any descriptor of the file. */
@@ -47,6 +49,7 @@ class HostProcessIT {
     }
 
     @Test
+    @Tag("full")
     void namesTheCauseIfTheNativeLibraryCannotBeLoaded() throws Exception {
         environment.put("ROCKSDB_SHAREDLIB_DIR", directory.resolve("missing").toString());
         run(0, "no-library");

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.crash.DirectoryHealth;
 import io.cairn.testing.Seeded;
-import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Client;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
@@ -39,10 +38,11 @@ import org.slf4j.LoggerFactory;
  * <p>{@code -Dcairn.rounds=N} runs N rounds.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("full")
 class ClusterFailoverIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterFailoverIT.class);
     private static final int ROUNDS = Integer.getInteger("cairn.rounds", 2);
-    private static final int TIMEOUT_MILLIS = Tier.choose(2_000, 3_000);
+    private static final int TIMEOUT_MILLIS = 3_000;
     private static final int PRIMARIES = 3;
     private static final int WRITERS = 2;
     private static final int WRITES = 25;
@@ -70,14 +70,12 @@ class ClusterFailoverIT {
     }
 
     @Test
-    @Tag("full")
     void betweenCairnAndARealRedis() throws Exception {
         Program redis = Program.peer(PeerServer.INSTALLED);
         run(List.of(CAIRN, redis, CAIRN, redis), ROUNDS, this::failOver);
     }
 
     @Test
-    @Tag("full")
     void withVotesOfRealNodes() throws Exception {
         Program redis = Program.peer(PeerServer.INSTALLED);
         run(List.of(CAIRN, redis, redis, CAIRN), ROUNDS, this::failOver);

@@ -36,6 +36,7 @@ import org.slf4j.LoggerFactory;
  * history of their clients for linearizability. It then turns {@code linearizable-reads} off, and requires that the
  * same check finds a stale read. {@code -Dcairn.failovers=N} sets the number of failovers.
  */
+@Tag("full")
 final class LinearizabilityIT {
     private static final Logger LOG = LoggerFactory.getLogger(LinearizabilityIT.class);
     private static final int FAILOVERS = Integer.getInteger("cairn.failovers", 3);
@@ -80,7 +81,6 @@ final class LinearizabilityIT {
     private volatile boolean isRunning;
 
     @Seeded(runs = 1, longRuns = 10)
-    @Tag("full")
     void sentinelGroup(long seed) throws Exception {
         check(Setup.SENTINEL, seed);
     }
@@ -91,13 +91,11 @@ final class LinearizabilityIT {
     }
 
     @Seeded(runs = 1, longRuns = 10)
-    @Tag("full")
     void clusterOfThreeShards(long seed) throws Exception {
         check(Setup.THREE_SHARDS, seed);
     }
 
     @Seeded(runs = 1, longRuns = 10)
-    @Tag("full")
     void standaloneGroup(long seed) throws Exception {
         check(Setup.STANDALONE_GROUP, seed);
     }

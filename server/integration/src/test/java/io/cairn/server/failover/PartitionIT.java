@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Client;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
@@ -59,7 +60,7 @@ final class PartitionIT {
 
     @Seeded(runs = 1, longRuns = 10)
     void clusterLosesNothing(long seed) throws Exception {
-        assertNothingLost(run(new Setup(true, true, 1), 6, seed));
+        assertNothingLost(run(new Setup(true, true, 1), Tier.choose(2, 6), seed));
     }
 
     @Seeded(runs = 1, longRuns = 10)

@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class SentinelIT {
     private static final Logger LOG = LoggerFactory.getLogger(SentinelIT.class);
-    private static final int ROUNDS = Integer.getInteger("cairn.rounds", 2);
+    private static final int ROUNDS = Integer.getInteger("cairn.rounds", Tier.choose(1, 2));
 
     private static final boolean IS_MEASURED = System.getProperty("cairn.rounds") != null;
     private static final int WRITERS = 4;

@@ -37,15 +37,17 @@ class ShardFaultsIT {
     private FaultTrials trials;
 
     @Seeded(runs = 1, longRuns = 3)
+    @Tag("full")
     void writesResumeAndNoneIsLost(long seed) throws Exception {
         createShard(seed);
-        trials.requireWritesToResume(Tier.choose(3, 30));
+        trials.requireWritesToResume(30);
     }
 
     @Seeded(runs = 1, longRuns = 3)
+    @Tag("full")
     void noAsynchronousReplicaIsPromotedWhileItIsCatchingUp(long seed) throws Exception {
         create(seed, 4, 3, 0);
-        trials.requireNoStalePromotion(Tier.choose(2, 8));
+        trials.requireNoStalePromotion(8);
     }
 
     @Seeded(runs = 1, longRuns = 3)

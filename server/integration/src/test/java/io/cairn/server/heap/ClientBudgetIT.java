@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -316,6 +317,7 @@ final class HeapBudgetIT {
     }
 
     @Test
+    @Tag("full")
     void manySmallElementsCountLikeOneLargeValue() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(6, task -> new Thread(task, "client"));
         try (RunningServer server = RunningServer.start(SPARE_CAPACITY);

@@ -15,6 +15,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that clients that send or request too much data neither hang nor crash the server. */
@@ -73,6 +74,7 @@ final class GreedyClientsIT {
 
     /** Each request is small and ends; what the server has to remember of it stays. */
     @Test
+    @Tag("full")
     void subscriptionsWatchedKeysAndBlockingKeysAreCounted() throws Exception {
         for (String command : List.of("SUBSCRIBE", "WATCH", "BLPOP")) {
             try (RunningServer server = RunningServer.start("--maxmemory-clients", "10mb");

@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.server.differential.Differential;
 import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RemoteSubject;
+import io.cairn.testing.Tier;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests large values, and clients that do not read their replies. */
@@ -66,7 +68,7 @@ final class LargeIT {
                 RawClient other = server.connect()) {
             String value = "x".repeat(1 << 20);
             other.call("SET", "a", value);
-            int requests = 2000; // two gigabytes of replies
+            int requests = Tier.choose(400, 2000); // one megabyte for each reply
             lazy.send(RawClient.request("GET", "a").repeat(requests));
             System.gc();
             long before = used();
@@ -89,6 +91,7 @@ final class LargeIT {
     }
 
     @Test
+    @Tag("full")
     void answersHundredsOfThousandsOfPipelinedRequests() throws Exception {
         try (RunningServer server = RunningServer.inMemory();
                 RawClient wire = server.connect()) {

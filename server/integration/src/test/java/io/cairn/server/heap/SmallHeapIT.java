@@ -143,6 +143,7 @@ final class SmallHeapIT {
 
     /** Their rows would take several times the heap. */
     @Test
+    @Tag("full")
     void restoresManyLargeCollectionsAndHasThemAfterAKill() throws Exception {
         int members = 60_000;
         byte[] payload;
@@ -182,6 +183,7 @@ final class SmallHeapIT {
 
     /** The element is on the heap, so no disk read reserves memory for the replies. */
     @Test
+    @Tag("full")
     void noClientIsEvictedForReadingALargeElement() throws Exception {
         kill();
         data = Files.createDirectory(directory.resolve("memory"));
@@ -200,6 +202,7 @@ final class SmallHeapIT {
 
     /** None of these is large by itself. */
     @Test
+    @Tag("full")
     void writesManyMediumValuesAtOnce() throws Exception {
         List<String> replies = all((client, number) -> {
             Object reply = null;
@@ -239,6 +242,7 @@ final class SmallHeapIT {
 
     /** The old values come from the row cache or the write buffer, which return them complete. */
     @Test
+    @Tag("full")
     void changesKeysWhoseOldValuesExceedTheHeap() throws Exception {
         kill();
         start(List.of("-XX:MaxDirectMemorySize=512m"), List.of("--rocksdb-row-cache-bytes", "256mb"));
@@ -254,6 +258,7 @@ final class SmallHeapIT {
 
     /** A short value is part of its key's row, which the batch keeps until the commit. */
     @Test
+    @Tag("full")
     void countsTheShortValuesThatAScriptDeletesOrFailsToChange() throws IOException {
         String fill = "local v = string.rep('v', 380) for i = 1, 1000 do redis.call('SET', ARGV[1] .. ':' .. i, v) end";
         String delete = "for n = 1, ARGV[1] do for i = 1, 1000 do redis.call('DEL', n .. ':' .. i) end end";
@@ -275,6 +280,7 @@ final class SmallHeapIT {
     }
 
     @Test
+    @Tag("full")
     void refusesToKeepMoreValuesThanTheHeapHolds() throws Exception {
         try (RemoteSubject client = new RemoteSubject(port)) {
             client.pipeline(forEachKey("SET", "$", VALUE));
@@ -298,6 +304,7 @@ final class SmallHeapIT {
     }
 
     @Test
+    @Tag("full")
     void refusesToReadMoreThanTheHeapFromManyStreams() throws IOException {
         try (RemoteSubject client = new RemoteSubject(port)) {
             client.pipeline(forEachKey("XADD", "$", "*", "field", VALUE));
@@ -307,6 +314,7 @@ final class SmallHeapIT {
     }
 
     @Test
+    @Tag("full")
     void runsTransactionsThatReadMoreThanTheHeapButReturnLittle() throws IOException {
         try (RemoteSubject client = new RemoteSubject(port)) {
             client.call("SET", "k", VALUE);
@@ -361,6 +369,7 @@ final class SmallHeapIT {
 
     /** The argument and the rows of the second document fit into the heap, but not its parsed text as well. */
     @Test
+    @Tag("full")
     void stopsAtAJsonDocumentThatIsTooLargeToParse() throws Exception {
         try (RunningServer server = RunningServer.start();
                 RemoteSubject primary = new RemoteSubject(server.port())) {
@@ -395,6 +404,7 @@ final class SmallHeapIT {
 
     /** The indexer has no client that could be refused, and would read the key again after a restart. */
     @Test
+    @Tag("full")
     void countsATextThatIsTooLargeToAnalyzeAsAnIndexingFailure() throws IOException {
         try (RawClient client = new RawClient(port)) {
             client.call("FT.CREATE", "texts", "SCHEMA", "text", "TEXT");
@@ -466,6 +476,7 @@ final class SmallHeapIT {
 
     /** Parts of requests take more than the heap together; those that have begun are ended one after the other. */
     @Test
+    @Tag("full")
     void handlesManyPartlyReceivedRequests() throws Exception {
         String request = RawClient.request("SET", "k", "v".repeat(150_000));
         List<RawClient> clients = new ArrayList<>();
@@ -491,6 +502,7 @@ final class SmallHeapIT {
 
     /** Neither the dump nor what is read from it is ever in memory as a whole. */
     @Test
+    @Tag("full")
     void savesAndLoadsStringsThatAreLongerThanTheHeap() throws Exception {
         int parts = 60;
         String bits;
@@ -555,6 +567,7 @@ final class SmallHeapIT {
 
     /** Each loop sends more than the heap holds into a table that outlives the request. */
     @Test
+    @Tag("full")
     void boundsTheTablesThatClientsFill() throws Exception {
         String large = "x".repeat(500_000);
         try (RemoteSubject client = new RemoteSubject(port)) {

@@ -45,6 +45,7 @@ final class HistoryIT {
     }
 
     @Seeded(runs = 2, longRuns = 30)
+    @Tag("full")
     void inMemoryWithTwoLoops(long seed) throws Exception {
         check(seed, "memory", 2);
     }
@@ -57,6 +58,7 @@ final class HistoryIT {
 
     /** Shows that the model is right. Redis does not invalidate at SWAPDB, and lets some commands see expired fields. */
     @Seeded(runs = 1, longRuns = 5)
+    @Tag("full")
     void theModelAcceptsRedis(long seed, @TempDir Path directory) throws Exception {
         Set<Feature> possible = EnumSet.complementOf(
                 EnumSet.of(Feature.FIELD_TTL, Feature.CACHING, Feature.FAILED_APPENDS, Feature.REPLICA));

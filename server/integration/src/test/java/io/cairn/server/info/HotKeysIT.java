@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -86,6 +87,7 @@ final class HotKeysIT {
     }
 
     @Test
+    @Tag("full")
     void keyWithTheMostCpuTimeRanksFirst() throws IOException {
         try (RunningServer ours = RunningServer.inMemory();
                 RawClient client = ours.connect()) {

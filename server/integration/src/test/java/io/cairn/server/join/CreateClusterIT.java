@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +46,7 @@ class CreateClusterIT {
     }
 
     @Test
+    @Tag("full")
     void completesAnInterruptedRunAndWarnsAboutAsynchronousReplication() throws IOException {
         List<Node> all = testbed.startClusterNodes(6);
         all.get(0).text("CLUSTER", "ADDSLOTSRANGE", 0, 5460);
@@ -93,6 +95,7 @@ class CreateClusterIT {
     }
 
     @Test
+    @Tag("full")
     void usesPasswordsAndTls(@TempDir Path keys) throws Exception {
         TestAuthority authority = new TestAuthority("CA");
         authority.write(keys, "node", authority.issue("node"));

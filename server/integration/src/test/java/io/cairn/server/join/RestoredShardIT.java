@@ -26,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -115,6 +116,7 @@ class RestoredShardIT {
     }
 
     @Test
+    @Tag("full")
     void createAcceptsABackupWithKeysInAllSlots() throws IOException {
         Map<Integer, String> keys = new HashMap<>();
         for (int i = 0; keys.size() < KeySlot.COUNT; i++) {
@@ -130,6 +132,7 @@ class RestoredShardIT {
     }
 
     @Test
+    @Tag("full")
     void createsSeveralShardsOnlyIfNoBackupIsMissing() throws IOException {
         // The order differs from that of the slots, and the last backup has no keys.
         List<Node> all = new ArrayList<>();
@@ -222,6 +225,7 @@ class RestoredShardIT {
     /** Without min-replicas-to-ack, nothing but its role keeps the new node from deleting the expired key. */
     @ParameterizedTest
     @ValueSource(strings = {"0", "1"})
+    @Tag("full")
     void aSeededReplicaTakesNoSlotsAndJoinsWithAPartialResync(String acks) throws IOException {
         List<Node> all = new ArrayList<>(testbed.startClusterNodes(2, "--min-replicas-to-ack", acks));
         cluster("create", all).exited(0);

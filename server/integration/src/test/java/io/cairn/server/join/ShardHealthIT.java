@@ -9,6 +9,7 @@ import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Testbed;
 import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -64,6 +65,7 @@ class ShardHealthIT {
     }
 
     @Test
+    @Tag("full")
     void anAsynchronousShardNeedsOneReplica() throws IOException {
         List<Node> all = testbed.startClusterNodes(6);
         cluster("create", all, "--shards", 3).exited(0);

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -74,6 +75,7 @@ class JsonReplayIT {
     }
 
     @Test
+    @Tag("full")
     void followsRedisBeyondTheLimitsForClients() throws IOException {
         try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary);

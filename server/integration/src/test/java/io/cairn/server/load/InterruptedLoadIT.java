@@ -26,6 +26,7 @@ import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -99,6 +100,7 @@ final class InterruptedLoadIT {
     }
 
     @Test
+    @Tag("full")
     void resumesInADumpFileAndTheCommandsAfterIt() throws Exception {
         Path dump = directory.resolve("first");
         Path commands = directory.resolve("second");

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -262,6 +263,7 @@ final class MergedLoadIT {
 
     /** With {@code --keep-millis 0}, a load stores its progress after every 1,024 keys. */
     @Test
+    @Tag("full")
     void resumesAfterAKillInEachFile() throws Exception {
         List<String> files = new ArrayList<>();
         Random random = new Random(7);

@@ -54,11 +54,10 @@ final class ServerLocaleIT {
     private Process process;
 
     static Stream<Arguments> servers() {
-        Stream<Arguments> always = Stream.of(
-                arguments(SystemLocale.GERMAN, false),
-                arguments(SystemLocale.TURKISH, false),
-                arguments(SystemLocale.POLISH_LATIN_2, true));
+        Stream<Arguments> always =
+                Stream.of(arguments(SystemLocale.TURKISH, false), arguments(SystemLocale.POLISH_LATIN_2, true));
         Stream<Arguments> more = Stream.of(
+                arguments(SystemLocale.GERMAN, false),
                 arguments(SystemLocale.GERMAN_MESSAGES, false),
                 arguments(SystemLocale.GERMAN, true),
                 arguments(SystemLocale.TURKISH, true));

@@ -31,6 +31,7 @@ import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -312,6 +313,7 @@ class LogIT {
 
     /** The directory has one value, one collection and one command that each exceed the heap of the commands. */
     @Test
+    @Tag("full")
     void checkAndLogNeedLittleHeap() throws Exception {
         Path data = path.resolve("data");
         int heapMegabytes = 20;

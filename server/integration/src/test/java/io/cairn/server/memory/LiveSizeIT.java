@@ -17,6 +17,7 @@ import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the size that commits maintain equals a count of all rows. Any drift would evict the wrong amount. */
@@ -70,6 +71,7 @@ final class LiveSizeIT {
     }
 
     @Test
+    @Tag("full")
     void followsLargeValuesAndFlushes() throws IOException {
         try (RunningServer server = RunningServer.start(DIRECTIVES);
                 DiskCache cache = new DiskCache(server.port())) {

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +36,7 @@ final class MaxDiskCrashIT {
     }
 
     @Test
+    @Tag("full")
     void keepsTheLimitAndTheHotKeysAcrossRestarts() throws Exception {
         String[] lfu = directives("allkeys-lfu", "--lfu-decay-time", "0");
         try (Node server = start(lfu);

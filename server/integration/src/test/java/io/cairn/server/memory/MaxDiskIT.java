@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.TestClock;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.DiskCache;
 import io.cairn.testing.server.Logged;
@@ -19,7 +20,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks the policies at {@code maxdisk}. */
 final class MaxDiskIT {
@@ -86,8 +87,12 @@ final class MaxDiskIT {
         }
     }
 
+    static List<String> allkeysPolicies() {
+        return Tier.first(2, List.of("allkeys-lru", "allkeys-lfu", "allkeys-lrm", "allkeys-random"));
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"allkeys-lru", "allkeys-lrm", "allkeys-lfu", "allkeys-random"})
+    @MethodSource("allkeysPolicies")
     void keepsTheLimitAndTheKeysThatThePolicyPrefers(String policy) throws IOException {
         TestClock clock = TestClock.running();
         try (RunningServer server = RunningServer.start(clock, directives(policy, "--lfu-decay-time", "0"));
@@ -110,8 +115,13 @@ final class MaxDiskIT {
         }
     }
 
+    static List<String> volatilePolicies() {
+        return Tier.first(
+                1, List.of("volatile-ttl", "volatile-lru", "volatile-lrm", "volatile-lfu", "volatile-random"));
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"volatile-lru", "volatile-lrm", "volatile-lfu", "volatile-random", "volatile-ttl"})
+    @MethodSource("volatilePolicies")
     void neverEvictsAKeyWithoutATtl(String policy) throws IOException {
         try (RunningServer server = RunningServer.start(directives(policy));
                 DiskCache cache = new DiskCache(server.port())) {

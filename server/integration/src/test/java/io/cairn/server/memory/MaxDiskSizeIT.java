@@ -28,6 +28,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -93,6 +94,7 @@ final class MaxDiskSizeIT {
     }
 
     @Test
+    @Tag("full")
     void aPromotedReplicaWithOtherFilesHasTheSameSizeAndKeepsAllKeys() throws IOException {
         try (RunningServer primary = RunningServer.start("--maxdisk", "1gb", "--rocksdb-compression", "zstd");
                 RunningServer replica = RunningServer.start(directives("allkeys-lru", "--rocksdb-compression", "lz4"));
@@ -130,6 +132,7 @@ final class MaxDiskSizeIT {
     }
 
     @Test
+    @Tag("full")
     void theLimitHoldsFromCompressibleToRandomValuesAndBack() throws IOException {
         String text = "row 17 ".repeat(570);
         try (RunningServer server = RunningServer.start(directives("allkeys-lru"));

@@ -107,7 +107,7 @@ final class MaxMemoryIT {
     @Test
     void volatilePolicyEvictsOnlyKeysWithATtl() throws IOException {
         for (String policy : Tier.choose(
-                List.of("volatile-lru", "volatile-ttl"),
+                List.of("volatile-ttl"),
                 List.of("volatile-lru", "volatile-lrm", "volatile-lfu", "volatile-random", "volatile-ttl"))) {
             try (RunningServer server =
                             RunningServer.inMemory("--maxmemory", Long.toString(LIMIT), "--maxmemory-policy", policy);

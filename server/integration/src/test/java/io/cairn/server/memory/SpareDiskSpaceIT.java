@@ -11,9 +11,11 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that compaction takes more space to write less only if neither limit on disk space is at risk. */
+@Tag("full")
 final class SpareDiskSpaceIT {
     private static final String LOWEST_BASE = "max_bytes_for_level_base=" + (64 << 20);
 

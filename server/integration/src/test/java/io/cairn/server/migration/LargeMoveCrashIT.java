@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.crash.DirectoryHealth;
-import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Presets;
 import io.cairn.testing.nodes.Relay;
@@ -40,12 +39,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * attempt is made immediately.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("full")
 class LargeMoveCrashIT {
     private static final int SOURCE = 0;
     private static final int TARGET = 1;
     private static final int SLOT = 0;
     private static final String[] KEYS = {"{06S}string", "{06S}stream", "{06S}hash"};
-    private static final int PARTS = Tier.choose(60, 160);
+    private static final int PARTS = 160;
     private static final int PART_BYTES = 100_000;
 
     @RegisterExtension
@@ -220,7 +220,6 @@ class LargeMoveCrashIT {
     }
 
     @Test
-    @Tag("full")
     void noAcknowledgedStreamWriteIsLost() throws Exception {
         Cluster cluster =
                 Cluster.create(testbed.add(2, CAIRN, Presets.cluster(60_000)).start(), 2);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the chunked transfer of large values of all types between cluster nodes. */
@@ -440,6 +441,7 @@ final class LargeMoveIT {
     }
 
     @Test
+    @Tag("full")
     void streamWithActiveConsumersMigratesInOnePass() throws Exception {
         FixedCluster cluster = new FixedCluster();
         try (RunningServer one = source(cluster);

@@ -22,6 +22,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests MIGRATE to and from Redis, between two Cairn servers, and to a misbehaving target. */
@@ -245,6 +246,7 @@ final class MigrateIT {
 
     /** Each at once: outside of a cluster clients may read it there before it is gone here. */
     @Test
+    @Tag("full")
     void largeCollectionsSurviveARoundTripThroughARealServer() throws IOException {
         try (Peer peer = Peer.startInstalled();
                 RunningServer one = RunningServer.start();

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -110,6 +111,7 @@ class DiskFullIT {
 
     /** What a Redis sends is merged when all of it is there: that takes its size once more. */
     @Test
+    @Tag("full")
     void replicaWaitsForSpaceAfterASnapshotHasFilledTheDisk() throws Exception {
         onSmallDisk("100m", disk -> {
             try (RedisProcess primary = RedisProcess.start(path);
@@ -146,6 +148,7 @@ class DiskFullIT {
 
     /** Deletions all over the keys: to merge all files at once would take more room than there is. */
     @Test
+    @Tag("full")
     void deletionsFreeSpaceForWrites() throws Exception {
         onSmallDisk("160m", disk -> {
             try (Node server = testbed.startOn(

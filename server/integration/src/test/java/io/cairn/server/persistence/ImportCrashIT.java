@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks that if the first start crashes while importing another server's files, the next start imports them
@@ -41,8 +41,12 @@ final class ImportCrashIT {
         DirectoryHealth.requireAll(path);
     }
 
+    static List<Step> steps() {
+        return Tier.first(2, List.of(Step.BEFORE_CURRENT, Step.AFTER_CURRENT, Step.STAGED, Step.BEFORE_DELETE));
+    }
+
     @ParameterizedTest
-    @EnumSource(names = {"STAGED", "BEFORE_CURRENT", "AFTER_CURRENT", "BEFORE_DELETE"})
+    @MethodSource("steps")
     void nextStartHasAllData(Step step) throws Exception {
         Path data = Files.createDirectory(path.resolve("data"));
         try (BufferedWriter commands =

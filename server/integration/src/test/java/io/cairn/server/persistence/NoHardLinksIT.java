@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -90,6 +91,7 @@ final class NoHardLinksIT {
     }
 
     @Test
+    @Tag("full")
     void theMemoryEngineSavesAndRestarts() throws Exception {
         int port = FreePort.find();
         for (int run = 1; run <= 2; run++) {

@@ -31,6 +31,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that cold rows are read in parallel, and without the locks of their keys. */
@@ -283,6 +284,7 @@ final class ParallelReadsIT {
     }
 
     @Test
+    @Tag("full")
     void indexBuildsAndFieldExpiryReadInParallelOnASlowDisk() throws IOException {
         client.succeed("DEBUG", "SET-ACTIVE-EXPIRE", 0);
         send(numbered("HSET e# n # f v long " + "x".repeat(5000), MEMBERS));

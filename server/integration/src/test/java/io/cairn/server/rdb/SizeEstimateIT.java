@@ -8,10 +8,12 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
+import io.cairn.testing.Tier;
 import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -19,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compares the disk space that {@code cairn rdb report} predicts with the directory that {@code cairn load} writes. */
 final class SizeEstimateIT {
@@ -125,8 +128,12 @@ final class SizeEstimateIT {
         sink.end();
     }
 
+    static List<Dataset> datasets() {
+        return Tier.first(1, List.of(Dataset.COLLECTIONS, Dataset.COUNTERS, Dataset.DOCUMENTS));
+    }
+
     @ParameterizedTest
-    @EnumSource(names = {"COUNTERS", "DOCUMENTS", "COLLECTIONS"})
+    @MethodSource("datasets")
     void isWithinAQuarterOfARealLoad(Dataset dataset) throws IOException {
         compare(dataset, "no");
     }

@@ -9,6 +9,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.cairn.server.cli.Cairn;
 import io.cairn.server.tool.Console;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
@@ -24,10 +25,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs {@code cairn-rebalance} against a cluster, as an operator would. */
 class RebalanceIT {
@@ -127,6 +129,7 @@ class RebalanceIT {
     }
 
     @Test
+    @Tag("full")
     void worksIfNodesKeepNoMigrationLog() throws IOException, InterruptedException {
         ours();
         ours();
@@ -151,8 +154,12 @@ class RebalanceIT {
         assertEquals("{\"cancelled_nodes\":0}\n", succeed("--cancel", "--json"));
     }
 
+    static List<String> clusters() {
+        return Tier.first(1, List.of("ours real ours", "ours ours ours", "real real real"));
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"ours ours ours", "real real real", "ours real ours"})
+    @MethodSource("clusters")
     void balancesAndDrains(String nodes) throws IOException, InterruptedException {
         for (String node : nodes.split(" ")) {
             if (node.equals("ours")) {

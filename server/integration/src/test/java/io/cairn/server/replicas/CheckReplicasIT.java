@@ -46,6 +46,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -403,6 +404,7 @@ class CheckReplicasIT {
     }
 
     @Test
+    @Tag("full")
     void raisesNoFalseAlarmWhileASlotIsImported() throws Exception {
         List<Member> nodes = startCluster();
         Member source = nodes.get(0);
@@ -469,6 +471,7 @@ class CheckReplicasIT {
     }
 
     @Test
+    @Tag("full")
     void checksAllShardsOfACluster() throws IOException {
         List<Member> nodes = startCluster();
         for (int shard = 0; shard < 2; shard++) {

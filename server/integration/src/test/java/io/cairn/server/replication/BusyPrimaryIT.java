@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -144,6 +145,7 @@ class BusyPrimaryIT {
 
     @ParameterizedTest
     @MethodSource("primaries")
+    @Tag("full")
     void oneResyncSufficesInACluster(PeerServer server) throws IOException {
         String[] cluster = Presets.cluster(Presets.NEVER_MILLIS);
         Node primary = primary(server).with(cluster);
@@ -169,6 +171,7 @@ class BusyPrimaryIT {
 
     @ParameterizedTest
     @MethodSource("primaries")
+    @Tag("full")
     void resyncStartsOverAfterACutOfEitherConnectionOrAKill(PeerServer server) throws IOException {
         Node primary = fill(primary(server).start("--rdb-key-save-delay", "500000"));
         Node replica = testbed.add(Program.CAIRN).start();

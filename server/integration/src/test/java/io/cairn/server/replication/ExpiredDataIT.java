@@ -53,7 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 final class ExpiredDataIT {
     private static final long START_MILLIS = 1_800_000_000_000L;
-    private static final int TRIALS = Tier.choose(8, 60);
+    private static final int TRIALS = Tier.choose(2, 60);
     private static final int MAX_TRIALS = 2000;
     private static final int COMMANDS_PER_RECOVERY = 40;
 

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -94,6 +95,7 @@ class HistoriesIT {
     }
 
     @Test
+    @Tag("full")
     void realReplicaResumesAfterSeveralRestartsOfItsPrimary() throws Exception {
         try (RedisProcess redis = startRedis();
                 RespClient replica = redis.client()) {
@@ -126,6 +128,7 @@ class HistoriesIT {
 
     /** Its own ids are news to the real server, which would fork for a snapshot if it were asked under one of them. */
     @Test
+    @Tag("full")
     void replicaOfARealServerResumesAfterAPromotionWithoutWrites() throws Exception {
         try (RedisProcess redis = startRedis();
                 RespClient primary = redis.client()) {
@@ -151,6 +154,7 @@ class HistoriesIT {
 
     /** As Sentinel has it: the old primary comes back as one, and is told later that it is not. */
     @Test
+    @Tag("full")
     void formerPrimaryResumesAsReplicaOfItsRealSuccessor() throws Exception {
         try (RedisProcess redis = startRedis();
                 RespClient other = redis.client()) {

@@ -75,6 +75,7 @@ final class PeersUnderLoadIT {
 
     /** This seed once exposed a fault. It is a test of its own, so that CI runs no other seed with this peer. */
     @Test
+    @Tag("full")
     void valkey91WithARegressionSeed() throws Exception {
         follow(PeerServer.VALKEY_9_1, -5557079676836935722L);
     }

@@ -14,6 +14,7 @@ import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,6 +64,7 @@ class QuorumSentinelIT {
     }
 
     @Test
+    @Tag("full")
     void replacesAPrimaryWithAFullDiskOnceItsReplicasHaveSpace() throws Exception {
         Node primary = node(1);
         Node one = node(1);

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -62,6 +63,7 @@ final class ReplayHintsIT {
     }
 
     @Seeded(runs = 3, longRuns = 30)
+    @Tag("full")
     void replicasWithOtherLayoutsUseHintsAlsoInAChainAndAfterAFailover(long seed) throws IOException {
         OverwriteModel model = new OverwriteModel(seed);
         Node first = node(Program.IN_PROCESS).start();
@@ -88,6 +90,7 @@ final class ReplayHintsIT {
     }
 
     @Seeded(runs = 3, longRuns = 30)
+    @Tag("full")
     void aReplicaIsKilledWhileItCatchesUp(long seed) throws IOException {
         OverwriteModel model = new OverwriteModel(seed);
         Node primary = node(Program.IN_PROCESS).start();

@@ -351,6 +351,7 @@ class ResumedResyncIT {
 
     @ParameterizedTest
     @MethodSource("tlsVariants")
+    @Tag("full")
     void resumesAfterTheReplicaIsKilled(boolean isSecure) throws Exception {
         try (Replica replica = new Replica(primary.port(), isSecure, true)) {
             interrupt(
@@ -363,6 +364,7 @@ class ResumedResyncIT {
 
     @ParameterizedTest
     @MethodSource("tlsVariants")
+    @Tag("full")
     void startsOverAfterThePrimaryIsKilled(boolean isSecure) throws Exception {
         for (int percent : IS_LONG ? ALL_PERCENTS : new int[] {50}) {
             try (Replica replica = new Replica(primary.port(), isSecure, false)) {
@@ -390,6 +392,7 @@ class ResumedResyncIT {
 
     /** The last node is interrupted by a clean shutdown. */
     @Test
+    @Tag("full")
     void resumesAlongAChain() throws Exception {
         try (Replica middle = new Replica(primary.port(), false, false)) {
             interrupt(primary.port(), middle, ResumedResyncIT::cut, 90);

@@ -4,6 +4,7 @@ import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.Main;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
@@ -17,7 +18,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks that SHUTDOWN FAILOVER promotes a replica long before failure detection would. */
 final class SuccessionIT {
@@ -122,8 +124,18 @@ final class SuccessionIT {
         return new Node(server::close, server.port(), busPort, new RawClient(server.port()));
     }
 
+    static List<Arguments> pairs() {
+        return Tier.first(
+                2,
+                List.of(
+                        Arguments.of("valkey", "ours"),
+                        Arguments.of("ours", "valkey"),
+                        Arguments.of("ours", "ours"),
+                        Arguments.of("process", "ours")));
+    }
+
     @ParameterizedTest
-    @CsvSource({"ours, ours", "valkey, ours", "ours, valkey", "process, ours"})
+    @MethodSource("pairs")
     void shutdownFailoverPromotesAReplica(String from, String to) throws Exception {
         try (Node primary = node(from);
                 Node one = ours();

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -117,6 +118,7 @@ class UnrunnableCommandIT {
     }
 
     @Test
+    @Tag("full")
     void staysStoppedAfterARestartAndKeepsAppliedWritesAsAPrimary() throws Exception {
         try (Peer primary = Peer.startInstalled("--rename-command", "APPEND", "STRANGE");
                 RespClient writes = new RespClient(primary.port())) {

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that all byte values, long strings and large numbers of strings pass through scripts unchanged. */
@@ -102,6 +103,7 @@ final class ScriptBytesIT {
     }
 
     @Test
+    @Tag("full")
     void largeValuesArePreserved() throws IOException {
         String plain = "v".repeat(LARGE);
         String binary = random(new Random(1), LARGE);

@@ -13,6 +13,7 @@ import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 
 /** Checks that commands of all families have the same effects and replies in scripts as on a real server. */
 final class ScriptFamiliesIT {
@@ -20,6 +21,7 @@ final class ScriptFamiliesIT {
     private static final int TRANSACTIONS = 100;
 
     @Seeded(runs = 1, longRuns = 20)
+    @Tag("full")
     void answerInScriptsAsOnARealServer(long seed) throws IOException {
         try (RunningServer server = RunningServer.start()) {
             compare(server, seed);

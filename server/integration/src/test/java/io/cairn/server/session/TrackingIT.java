@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.types.WouldBlockStore;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.server.RawClient;
@@ -478,7 +479,7 @@ final class TrackingIT {
             AtomicBoolean isDone = new AtomicBoolean();
             Thread writes = new Thread(() -> {
                 try {
-                    for (int i = 0; i < 20_000; i++) {
+                    for (int i = 0; i < Tier.choose(3000, 20_000); i++) {
                         writer.call("SET", "key" + i % 7, Integer.toString(i));
                     }
                 } catch (IOException e) {

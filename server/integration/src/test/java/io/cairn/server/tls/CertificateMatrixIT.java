@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -145,6 +146,7 @@ class CertificateMatrixIT {
         "p521, EC -pkeyopt ec_paramgen_curve:P-521",
         "ed25519, ED25519"
     })
+    @Tag("full")
     void supportsKeyTypeForServerClientAndCa(String name, String algorithm) throws Exception {
         String ca = name + "-ca";
         files.key(ca, algorithm);

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -209,6 +210,7 @@ class SecurePeersIT {
     }
 
     @Test
+    @Tag("full")
     void failsOverThroughASentinelWithTls() throws Exception {
         int[] ports = {FreePort.find(), FreePort.find()};
         int sentinelPort = FreePort.find();

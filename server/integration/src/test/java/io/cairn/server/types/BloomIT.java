@@ -11,6 +11,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.types.element.MurmurHash2;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.Logged;
@@ -38,7 +39,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests Bloom filters against published output of Redis's module, which is not available as a reference server. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -284,8 +287,18 @@ final class BloomIT {
         assertTrue(atThirtyLayers <= 8000, atThirtyLayers + " bytes");
     }
 
+    static List<Arguments> filters() {
+        return Tier.first(
+                1,
+                List.of(
+                        Arguments.of(0.01, 1000, ""),
+                        Arguments.of(0.01, 30000, "NONSCALING"),
+                        Arguments.of(0.01, 30000, ""),
+                        Arguments.of(0.1, 30000, "NONSCALING")));
+    }
+
     @ParameterizedTest
-    @CsvSource({"0.01, 30000, NONSCALING", "0.01, 30000, ''", "0.01, 1000, ''", "0.1, 30000, NONSCALING"})
+    @MethodSource("filters")
     void keepsItsFalsePositiveRate(double rate, int capacity, String option) throws IOException {
         client.succeed("BF.RESERVE", "f", rate, capacity, option);
         assertEquals(30_000, each(client, "BF.MADD", "f", "in", 0, 30_000).size());

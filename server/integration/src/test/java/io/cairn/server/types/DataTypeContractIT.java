@@ -9,6 +9,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.server.replication.CapabilityFilter;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -172,9 +174,13 @@ class DataTypeContractIT {
         }
     }
 
+    static List<String> recoveredEngines() {
+        return Tier.first(1, List.of("rocksdb", "memory"));
+    }
+
     /** A copy of a live directory is what a crash leaves. The first has only the WAL, the second also saved rows. */
     @ParameterizedTest
-    @ValueSource(strings = {"rocksdb", "memory"})
+    @MethodSource("recoveredEngines")
     void isRecoveredAfterACrash(String engine) throws IOException {
         try (RunningServer server = RunningServer.start("--engine", engine, "--appendfsync", "always");
                 RespClient client = new RespClient(server.port())) {

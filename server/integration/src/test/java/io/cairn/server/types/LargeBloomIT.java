@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -41,6 +42,7 @@ final class LargeBloomIT {
     }
 
     @Test
+    @Tag("full")
     void billionItemsReachAReplicaAndAreMigrated() throws IOException {
         try (RunningServer first = RunningServer.start();
                 RunningServer second = RunningServer.start();
@@ -75,6 +77,7 @@ final class LargeBloomIT {
 
     /** The target stalls at the first chunk, so that the items arrive in the middle of the transfer. */
     @Test
+    @Tag("full")
     void itemsAndLayersThatAreAddedDuringMigrateArrive() throws IOException {
         try (RunningServer from = RunningServer.start();
                 RunningServer to = RunningServer.start();

@@ -29,6 +29,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -243,6 +244,7 @@ class ContextsTest {
     /** PKIX does not check the validity period of a trust anchor. */
     @ParameterizedTest
     @ValueSource(strings = {AUTO, JDK})
+    @Tag("full")
     void refusesAnExpiredCertificateEvenIfItIsTrustedDirectly(String provider) throws Exception {
         TestAuthority.Issued old = authority.issue("old", Duration.ofDays(-5), Duration.ofDays(-3), "localhost", null);
         authority.write(directory, "old", old);

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -141,6 +142,7 @@ final class ArchiveOwnerIT {
     }
 
     @Test
+    @Tag("full")
     void anEmptiedArchiveStartsAgainOnlyWhenItIsClaimed() throws IOException {
         try (Node node = new Node("data")) {
             node.archive("a");

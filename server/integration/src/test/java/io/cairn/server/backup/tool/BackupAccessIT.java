@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,6 +74,7 @@ final class BackupAccessIT {
     }
 
     @Test
+    @Tag("full")
     void anS3UrlIsReadOverHttpsAndNeedsCredentials() throws Exception {
         takeBackup(directory.resolve("s3/buckets/backups/a"));
         KeyStore trusted = KeyStore.getInstance("PKCS12");
@@ -139,6 +141,7 @@ final class BackupAccessIT {
     }
 
     @Test
+    @Tag("full")
     void anUnreadableDirectoryIsNotReportedAsMissing() throws IOException {
         boolean isRoot = Files.getAttribute(directory, "unix:uid").equals(0);
         assumeTrue(!isRoot || Files.isExecutable(Path.of("/usr/bin/setpriv")), "root needs setpriv for this test");

@@ -33,6 +33,7 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -156,6 +157,7 @@ final class BackupIT {
 
     /** Expired keys are counted, and kept on request; a single key is exported to a running server. */
     @Test
+    @Tag("full")
     void keepsExpiredKeysOnRequest() throws Exception {
         TestClock clock = TestClock.running();
         clock.stepWall(-3_600_000); // The tools use the system clock.
@@ -296,6 +298,7 @@ final class BackupIT {
 
     /** archive-command fails until the retention limit is exceeded; once it works again, a new history starts. */
     @Test
+    @Tag("full")
     void prolongedArchiveCommandFailureLeavesAGap() throws IOException {
         Path flag = directory.resolve("works");
         Files.createFile(flag);
@@ -337,6 +340,7 @@ final class BackupIT {
 
     /** A different command has a different destination, which lacks the data files. */
     @Test
+    @Tag("full")
     void changedArchiveCommandReceivesAllDataFiles() throws IOException {
         Path data = Files.createDirectory(directory.resolve("data"));
         for (Path there : List.of(directory.resolve("one"), archive)) {
@@ -428,6 +432,7 @@ final class BackupIT {
 
     /** While the rest of a replaced WAL is unarchived, it is retained and no base backup is taken. */
     @Test
+    @Tag("full")
     void remainderOfAReplacedWalIsArchivedHoweverLongItTakes() throws IOException {
         Path flag = Files.createFile(directory.resolve("works"));
         String command =
@@ -642,6 +647,7 @@ final class BackupIT {
 
     /** A command that failed on the archiving replica is skipped by a restore too. */
     @Test
+    @Tag("full")
     void restoreReportsWhatItOmits() throws Exception {
         try (Peer peer = Peer.startInstalled();
                 RespClient writes = new RespClient(peer.port())) {

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,7 @@ final class FormerArchiveIT {
     }
 
     @Test
+    @Tag("full")
     void archiveCommand() throws IOException {
         unpack("version1-archive-command.zip");
         verifiesRestoresAndContinues("--archive-command", "install -D %p ../archive/%f");

@@ -19,6 +19,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -88,6 +89,7 @@ final class FullDiskIT {
     }
 
     @Test
+    @Tag("full")
     void baseBackupIsCompleteOrAbsent() throws Exception {
         try (SmallDisk disk = SmallDisk.mount(directory.resolve("disk"), "16m");
                 RunningServer server = RunningServer.start();
@@ -198,6 +200,7 @@ final class FullDiskIT {
 
     /** The server's own disk: what is to be archived is written there first. */
     @Test
+    @Tag("full")
     void writesAcknowledgedOnAFullDiskAreArchivedLater() throws Exception {
         int keys = 0;
         try (SmallDisk disk = SmallDisk.mount(directory.resolve("disk"), "24m");
@@ -229,6 +232,7 @@ final class FullDiskIT {
     }
 
     @Test
+    @Tag("full")
     void restoreCanBeRetriedWhenSpaceIsAvailable() throws Exception {
         try (RunningServer server = RunningServer.start(
                         "--archive-dir", archive.toString(), "--archive-timeout", "1", "--backup-interval", "0");

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ class LargeExportIT {
     private Path path;
 
     @Test
+    @Tag("full")
     void skipsALargeHashWhoseFieldsHaveAllExpired() throws IOException {
         Path data = path.resolve("data");
         TestClock clock = TestClock.running();

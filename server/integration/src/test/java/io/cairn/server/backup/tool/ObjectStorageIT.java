@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -125,6 +126,7 @@ final class ObjectStorageIT {
 
     /** Follows "After a failover" in docs/operate/backup.md. The old primary has a write that never reached the replica. */
     @Test
+    @Tag("full")
     void archivingContinuesAfterAFailover() throws IOException {
         String second = s3.url("b");
         try (RunningServer primary = start("--archive-dir", archive);
@@ -179,6 +181,7 @@ final class ObjectStorageIT {
     }
 
     @Test
+    @Tag("full")
     void theServerReportsAMissingBucketAndResumesWhenItExists() throws IOException {
         archive = s3.endpoint() + "/later/a";
         try (RunningServer server = start("--archive-dir", archive);

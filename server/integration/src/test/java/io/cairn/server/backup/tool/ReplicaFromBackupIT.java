@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -234,6 +235,7 @@ final class ReplicaFromBackupIT {
     /** One archived WAL file has both sides of the fork, and the ID that the promoted replica had at its end. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void followsTheFormerPrimaryFromTheArchiveOfAPromotedReplica(boolean isPastFork) throws IOException {
         Node primary = start("primary");
         primary.run("SET", "base", 1);
@@ -256,6 +258,7 @@ final class ReplicaFromBackupIT {
     /** The new primary has written past the archive's last offset, so only the IDs tell the histories apart. */
     @ParameterizedTest
     @ValueSource(strings = {"restored", "older", "unrelated"})
+    @Tag("full")
     void needsAFullResyncFromAnotherHistory(String name) throws IOException {
         stop(primary());
         try (Stream<Path> files = Files.walk(directory.resolve("primary"))) { // as if the later WAL had been lost

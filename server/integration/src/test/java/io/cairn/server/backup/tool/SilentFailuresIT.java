@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -94,6 +95,7 @@ final class SilentFailuresIT {
     }
 
     @Test
+    @Tag("full")
     void aResetToASnapshotWithArchiveCommand() throws IOException {
         resetToASnapshot("--archive-command", copying());
     }

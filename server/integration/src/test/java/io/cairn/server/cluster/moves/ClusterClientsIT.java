@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.server.crash.DirectoryHealth;
-import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Presets;
 import io.cairn.testing.nodes.Testbed;
@@ -27,6 +26,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -44,9 +44,10 @@ import redis.clients.jedis.HostAndPort;
  * automatically.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("full")
 class ClusterClientsIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterClientsIT.class);
-    private static final int MOVED = Tier.choose(20, 100);
+    private static final int MOVED = 100;
     private static final int KEYS = 100;
     private static final int SHARD = 5461;
 
@@ -142,7 +143,7 @@ class ClusterClientsIT {
         awaitAll(counters);
         isExact = false; // a client that lost its connection may count twice
         lettuce.setTimeout(Duration.ofSeconds(2)); // Otherwise its command to the killed node waits for a minute.
-        cluster.nodes().configure("cluster-node-timeout", Tier.choose(2_000, 3_000));
+        cluster.nodes().configure("cluster-node-timeout", 3_000);
         cluster.node(0).kill();
         Await.await("the replica takes over", cluster.node(3)::isPrimary);
         awaitAll(counters);

@@ -4,7 +4,6 @@ import static io.cairn.testing.nodes.Program.CAIRN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.crash.DirectoryHealth;
-import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Presets;
 import io.cairn.testing.nodes.Program;
@@ -14,6 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,9 +25,10 @@ import org.slf4j.LoggerFactory;
  * increment and append. Each acknowledged command must take effect once, and each key must be on one node.
  */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("full")
 class ClusterReshardIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterReshardIT.class);
-    private static final int MOVED = Tier.choose(30, 150);
+    private static final int MOVED = 150;
 
     @RegisterExtension
     final Testbed testbed = new Testbed();

@@ -17,6 +17,7 @@ import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,7 @@ final class MaxDiskInClusterIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"allkeys-lru", "noeviction"})
+    @Tag("full")
     void theKeysOfALostSlotCauseNoEvictionAndNoRefusal(String policy) throws IOException {
         FixedCluster cluster = new FixedCluster(); // it leaves the deletion of lost slots to the test
         cluster.own(0, Topology.SLOTS - 1, FixedCluster.OWN_ID);

@@ -151,6 +151,7 @@ class SlotMovesCrashIT {
     }
 
     @Test
+    @Tag("full")
     void betweenCairnAndValkey() throws Exception {
         thereAndBack(CAIRN, Program.peer(PeerServer.VALKEY_9_1), CAIRN);
     }
@@ -165,7 +166,7 @@ class SlotMovesCrashIT {
     private void kill(long seed, boolean killsSource, boolean killsTarget, Program... programs) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         underLoad(List.of(programs), (cluster, load) -> {
-            for (int round = 0; round < Tier.choose(3, 5); round++) {
+            for (int round = 0; round < Tier.choose(2, 5); round++) {
                 load.awaitWrites();
                 begin(cluster, 0, 1, round * SLOTS);
                 TimeUnit.MICROSECONDS.sleep(random.nextInt(random.nextBoolean() ? 100_000 : 800_000));

@@ -140,6 +140,7 @@ class SlotMovesIT {
 
     /** The deletion empties slot 0 first. It would find the imported key in a later step, and delete that too. */
     @Test
+    @Tag("full")
     void anEmptiedSlotReturnsOnlyAfterTheWholeDeletion() throws IOException {
         Cluster nodes = Cluster.create(testbed.startClusterNodes(2), 2);
         Node first = nodes.node(0);

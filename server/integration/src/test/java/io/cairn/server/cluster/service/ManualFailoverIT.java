@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a manual failover under write load loses no acknowledged write. */
@@ -80,6 +81,7 @@ class ManualFailoverIT {
     }
 
     @Test
+    @Tag("full")
     void aReplicaThatCannotApplyInTimeNamesTheCauseAndTakesOverLater() throws IOException {
         AtomicReference<CompletableFuture<Void>> gate = new AtomicReference<>(CompletableFuture.completedFuture(null));
         StepObserver stall = step -> {

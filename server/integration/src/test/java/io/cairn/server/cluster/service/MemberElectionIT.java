@@ -62,6 +62,7 @@ class MemberElectionIT {
     }
 
     @Test
+    @Tag("full")
     void aRedisNodeRestoresTheRulesOfRedisAndAPrimaryNeedsAMajorityWithoutIt() throws IOException {
         List<Node> shard = addThree();
         Node primary = shard.get(0);

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -150,6 +151,7 @@ class RealNodesIT {
 
     @ParameterizedTest
     @MethodSource("io.cairn.testing.peer.PeerServer#ofTier")
+    @Tag("full")
     void cairnNodeVotesForARealNode(PeerServer program) throws IOException, InterruptedException {
         Real second = real(program);
         Real third = real(program);

@@ -75,6 +75,7 @@ class StepDownIT {
     }
 
     @Test
+    @Tag("full")
     void aScriptThatBlocksAllClientsAndClientPauseCauseNoFailover() throws Exception {
         String epoch = epoch();
         primary.text("CONFIG", "SET", "busy-reply-threshold", WAIT_MILLIS); // This ends an exclusive script.
@@ -144,6 +145,7 @@ class StepDownIT {
     }
 
     @Test
+    @Tag("full")
     void aReplicaWithAnotherPasswordIsReportedAndIsReplacedAfterItsPromotion() throws IOException {
         Node odd = replicas.get(0);
         NodeGroup others = cluster.nodes().without(odd);

@@ -18,6 +18,7 @@ import io.cairn.testing.server.Holder;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -97,6 +98,7 @@ class SynchronousFailoverIT {
     }
 
     @Test
+    @Tag("full")
     void forceOverridesTheRule() throws IOException {
         Node primary = cairn();
         Node stale = cairn();

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -114,6 +115,7 @@ final class GeoIT {
     }
 
     @Seeded(runs = 1, longRuns = 10)
+    @Tag("full")
     void searchesLargeSetsAsARealServerDoes(long seed) throws IOException {
         Random random = new Random(seed);
         try (Peer peer = Peer.start();

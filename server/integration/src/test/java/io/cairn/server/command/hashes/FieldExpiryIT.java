@@ -16,6 +16,7 @@ import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -120,6 +121,7 @@ final class FieldExpiryIT {
     }
 
     @Test
+    @Tag("full")
     void massFieldExpiryIsReplicated() throws Exception {
         int many = 9000;
         int more = 50;

@@ -179,6 +179,7 @@ final class IndexIsolationIT {
     }
 
     @Test
+    @Tag("full")
     void searchesAgreeWithTheKeysThroughRandomExpiryTimesAndRecoveries() throws IOException {
         Random random = new Random(1);
         TestClock stopped = TestClock.stopped(1_800_000_000_000L);
