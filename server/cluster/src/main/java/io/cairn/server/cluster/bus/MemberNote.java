@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
  *   10  4 priority
  *   14  1 1: an index is not ready
  *   15  1 reason for the promotion
+ *   16  1 read state
  * </pre>
  *
  * <p><i>Immutable.</i>
@@ -20,12 +21,15 @@ import java.nio.ByteBuffer;
  * @param usersDigest a digest of its ACL users, or 0 until it has one
  * @param standing how suitable it is as a successor
  * @param promotionReason why it is the primary
+ * @param readState whether it can serve reads as a replica
  */
-public record MemberNote(int discoveryPort, long usersDigest, Standing standing, PromotionReason promotionReason) {
+public record MemberNote(
+        int discoveryPort, long usersDigest, Standing standing, PromotionReason promotionReason, ReadState readState) {
     private static final int AT = 2216;
 
     /** The note of a node that has nothing to report yet. */
-    public static final MemberNote EMPTY = read(ByteBuffer.allocate(Layout.HEADER_BYTES));
+    public static final MemberNote EMPTY =
+            new MemberNote(0, 0, new Standing(0, false), PromotionReason.UNKNOWN, ReadState.NOT_SERVING);
 
     static MemberNote read(ByteBuffer message) {
         ByteBuffer in = message.slice(AT, Layout.RESERVED_BYTES);
@@ -33,7 +37,8 @@ public record MemberNote(int discoveryPort, long usersDigest, Standing standing,
                 in.getShort() & 0xffff,
                 in.getLong(),
                 new Standing(in.getInt(), in.get() != 0),
-                PromotionReason.of(in.get()));
+                PromotionReason.of(in.get()),
+                ReadState.of(in.get()));
     }
 
     /** Turns a serialized message into one of {@link BusProtocol#GROUP} that carries this note. */
@@ -43,7 +48,8 @@ public record MemberNote(int discoveryPort, long usersDigest, Standing standing,
                 .putLong(usersDigest)
                 .putInt(standing.priority())
                 .put((byte) (standing.hasUnreadyIndex() ? 1 : 0))
-                .put(promotionReason.wireValue);
+                .put(promotionReason.wireValue)
+                .put(readState.wireValue);
         return message.putInt(0, BusProtocol.GROUP.magic());
     }
 }

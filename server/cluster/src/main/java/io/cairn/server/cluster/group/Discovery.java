@@ -1,8 +1,10 @@
 package io.cairn.server.cluster.group;
 
 import io.cairn.server.cluster.ClusterNode;
+import io.cairn.server.cluster.Liveness;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.bus.MemberNote;
+import io.cairn.server.cluster.bus.ReadState;
 import io.cairn.server.cluster.service.ClusterService;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.GroupDirectives;
@@ -11,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +30,14 @@ final class Discovery {
     record Event(String channel, String text) {}
 
     /** The address of a node for clients. */
-    record Endpoint(String host, int port) {}
+    record Endpoint(String host, int port) {
+        String words() {
+            return host + " " + port;
+        }
+    }
+
+    /** What subscribers have been told: the primary, and the replicas that are offered for reads. */
+    record View(Endpoint primary, Set<Endpoint> offered) {}
 
     private final GroupSettings settings;
     private final ClusterService cluster;
@@ -52,11 +62,36 @@ final class Discovery {
         return known == null ? null : cluster.control().topology().node(known.id());
     }
 
-    /** The address of the primary, or null if this node knows none. */
+    /** The current view, or null if this node knows no primary. */
     @Nullable
-    Endpoint primaryEndpoint() {
+    View view() {
         ClusterNode primary = primary();
-        return primary == null ? null : endpoint(primary);
+        if (primary == null) {
+            return null;
+        }
+        return new View(
+                endpoint(primary),
+                replicas(primary).stream()
+                        .filter(node -> isOffered(node, primary))
+                        .map(this::endpoint)
+                        .collect(Collectors.toSet()));
+    }
+
+    private ReadState readState(ClusterNode node) {
+        MemberNote note = node.is(NodeFlag.MYSELF)
+                ? cluster.groupBus().own()
+                : cluster.groupBus().noteOf(node.id());
+        return note == null ? ReadState.NOT_SERVING : note.readState();
+    }
+
+    private boolean isOffered(ClusterNode node, ClusterNode primary) {
+        Liveness liveness = cluster.control().liveness().get(node.id());
+        if (!isUp(node) || !primary.id().equals(node.primaryId()) || liveness == null || !liveness.connected()) {
+            return false;
+        }
+        ReadState state = readState(node);
+        // The offset of a node is 0 until its first resync is complete.
+        return state == ReadState.SERVING || (state == ReadState.UNKNOWN && liveness.replicationOffset() > 0);
     }
 
     private Endpoint endpoint(ClusterNode node) {
@@ -90,7 +125,7 @@ final class Discovery {
             case "master" -> describePrimary(primary);
             case "masters" -> Reply.array(List.of(describePrimary(primary)));
             case "replicas", "slaves" ->
-                Reply.array(replicas(primary).stream()
+                Reply.array(announced(primary)
                         .map(node -> describeReplica(node, primary))
                         .toList());
             default -> Reply.array(List.of(Reply.bulk(at.host()), Reply.bulk(Integer.toString(at.port()))));
@@ -103,6 +138,10 @@ final class Discovery {
                 .filter(node -> !node.id().equals(primary.id()) && !node.ip().isEmpty())
                 .filter(node -> node.shardId().equals(primary.shardId()))
                 .toList();
+    }
+
+    private Stream<ClusterNode> announced(ClusterNode primary) {
+        return replicas(primary).stream().filter(node -> readState(node) != ReadState.UNANNOUNCED);
     }
 
     private List<Reply> sentinels() {
@@ -137,21 +176,22 @@ final class Discovery {
                 (replicas + 1) / 2 + 1);
     }
 
+    /** Unlike Sentinel, it also flags a replica without a link as down, because most clients check only the flags. */
     private Reply describeReplica(ClusterNode node, ClusterNode primary) {
         Endpoint at = endpoint(node);
         Endpoint of = endpoint(primary);
-        boolean follows = isUp(node) && primary.id().equals(node.primaryId());
+        boolean isOffered = isOffered(node, primary);
         return describe(
                 at.host() + ":" + at.port(),
                 node,
                 at,
-                follows ? "slave" : "s_down,slave",
+                isOffered ? "slave" : "s_down,slave",
                 "master-host",
                 of.host(),
                 "master-port",
                 of.port(),
                 "master-link-status",
-                follows ? "ok" : "err");
+                isOffered ? "ok" : "err");
     }
 
     private static Reply describe(String name, ClusterNode node, Endpoint at, String flags, Object... more) {
@@ -163,19 +203,41 @@ final class Discovery {
                 .toList());
     }
 
-    /** The events of a change of the primary. Some clients notice only those about the replicas. */
-    List<Event> switched(Endpoint from, Endpoint to) {
-        String target = to.host() + " " + to.port();
+    /**
+     * The events that lead from one view to the next. Some clients notice a failover only by those about the replicas.
+     *
+     * @param before null after a start, when subscribers may have missed a failover
+     */
+    List<Event> events(@Nullable View before, View now) {
         List<Event> events = new ArrayList<>();
-        events.add(new Event("+switch-master", name + " " + from.host() + " " + from.port() + " " + target));
-        ClusterNode primary = primary();
-        for (ClusterNode replica : primary == null ? List.<ClusterNode>of() : replicas(primary)) {
-            Endpoint at = endpoint(replica);
+        if (before == null || !before.primary().equals(now.primary())) {
+            Endpoint from = (before == null ? now : before).primary();
             events.add(new Event(
-                    "+slave",
-                    "slave " + at.host() + ":" + at.port() + " " + at.host() + " " + at.port() + " @ " + name + " "
-                            + target));
+                    "+switch-master",
+                    name + " " + from.words() + " " + now.primary().words()));
+            ClusterNode primary = primary();
+            if (primary != null) {
+                announced(primary).forEach(replica -> events.add(event("+slave", endpoint(replica), now)));
+            }
+        }
+        for (Endpoint replica : before == null ? Set.<Endpoint>of() : before.offered()) {
+            if (!now.offered().contains(replica) && !replica.equals(now.primary())) {
+                events.add(event("+sdown", replica, now));
+            }
+        }
+        for (Endpoint replica : now.offered()) {
+            if (before != null && !before.offered().contains(replica)) {
+                events.add(event("+slave", replica, now));
+                events.add(event("-sdown", replica, now));
+            }
         }
         return events;
+    }
+
+    private Event event(String channel, Endpoint replica, View view) {
+        return new Event(
+                channel,
+                "slave " + replica.host() + ":" + replica.port() + " " + replica.words() + " @ " + name + " "
+                        + view.primary().words());
     }
 }

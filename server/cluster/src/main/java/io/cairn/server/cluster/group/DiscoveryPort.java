@@ -51,7 +51,7 @@ public final class DiscoveryPort {
     private final Sessions sessions;
     private final Set<DiscoveryClient> clients = new HashSet<>(); // This and the next two are confined to the thread.
     private final Handshakes handshakes;
-    private Discovery.@Nullable Endpoint announced;
+    private Discovery.@Nullable View announced;
     private volatile @Nullable EventLoopGroup thread;
 
     DiscoveryPort(
@@ -72,6 +72,7 @@ public final class DiscoveryPort {
             ThreadFactory factory = task -> Threads.create("discovery", task);
             loop = new MultiThreadIoEventLoopGroup(1, factory, NioIoHandler.newFactory());
             loop.scheduleAtFixedRate(() -> handshakes.closeTimedOut(clock.monotonicMillis()), 1, 1, TimeUnit.SECONDS);
+            loop.scheduleAtFixedRate(this::publishChanges, 1, 1, TimeUnit.SECONDS);
             thread = loop;
         }
         ChannelFuture bound = new ServerBootstrap()
@@ -142,17 +143,17 @@ public final class DiscoveryPort {
     void routeChanged() {
         EventLoopGroup loop = thread;
         if (loop != null) {
-            loop.execute(() -> {
-                Discovery.Endpoint before = announced;
-                Discovery.Endpoint now = discovery.primaryEndpoint();
-                if (now != null && !now.equals(before)) {
-                    announced = now;
-                    // After a start, subscribers may have missed a failover, and no former primary is known.
-                    for (Discovery.Event event : discovery.switched(before == null ? now : before, now)) {
-                        List.copyOf(clients).forEach(client -> client.publish(event));
-                    }
-                }
-            });
+            loop.execute(this::publishChanges);
+        }
+    }
+
+    private void publishChanges() {
+        Discovery.View now = discovery.view();
+        if (now != null) {
+            for (Discovery.Event event : discovery.events(announced, now)) {
+                List.copyOf(clients).forEach(client -> client.publish(event));
+            }
+            announced = now;
         }
     }
 

@@ -57,6 +57,7 @@ public final class GroupService implements PrimaryRoute {
     private final Replication replication;
     private final Sessions sessions;
     private final UsersDigest usersDigest;
+    private final ReplicaReads reads;
     private final Relays relays;
     private final DiscoveryPort discovery;
     private volatile @Nullable Primary primary;
@@ -81,6 +82,7 @@ public final class GroupService implements PrimaryRoute {
         this.replication = replication;
         this.sessions = sessions;
         usersDigest = new UsersDigest(users);
+        reads = new ReplicaReads(configuration, engine, replication);
         relays = new Relays(
                 this,
                 sessions,
@@ -119,7 +121,7 @@ public final class GroupService implements PrimaryRoute {
                         configuration.count(GroupDirectives.DISCOVERY_PORT),
                         usersDigest.value(now),
                         new Standing(configuration.count(Directives.REPLICA_PRIORITY), false),
-                        PromotionReason.UNKNOWN));
+                        PromotionReason.UNKNOWN, reads.update(cluster.groupBus().own().standing().hasUnreadyIndex())));
         if (isSettled()) {
             settledMillis = now;
         }
