@@ -2,7 +2,6 @@ package io.cairn.server;
 
 import io.cairn.platform.Platform;
 import io.cairn.server.cluster.group.GroupService;
-import io.cairn.server.cluster.group.GroupSettings;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
@@ -13,6 +12,7 @@ import io.cairn.server.net.Network;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
@@ -56,18 +56,25 @@ final class Addresses {
         configuration.follow(TlsDirectives.PORT, value -> rebind());
     }
 
-    /** Opens the ports of a standalone group. They stay on the addresses that {@code bind} has now. */
+    /** Opens the discovery port of a standalone group. It stays on the addresses that {@code bind} has now. */
     void listenForGroup(GroupService group) throws IOException {
         network.acceptRelays(group);
-        for (Directive directive : GroupSettings.PORTS) {
+        if (configuration.number(GroupDirectives.DISCOVERY_PORT) > 0) {
+            bind(configuration.count(GroupDirectives.DISCOVERY_PORT), (address, port) -> {
+                group.discovery().listen(address, port);
+                return port;
+            });
+        }
+    }
+
+    /** Sets the addresses of the primary port. Call it last, so that it detects a conflict with the other ports. */
+    void preparePrimaryPort(GroupService group) throws IOException {
+        for (Directive directive : List.of(GroupDirectives.PRIMARY_PORT, GroupDirectives.PRIMARY_TLS_PORT)) {
+            boolean isSecure = directive.equals(GroupDirectives.PRIMARY_TLS_PORT);
             if (configuration.number(directive) > 0) {
                 bind(configuration.count(directive), (address, port) -> {
-                    if (directive.equals(GroupDirectives.DISCOVERY_PORT)) {
-                        group.discovery().listen(address, port);
-                    } else {
-                        network.listenForPrimary(
-                                address, port, directive.equals(GroupDirectives.PRIMARY_TLS_PORT), group.relays());
-                    }
+                    network.addPrimaryAddress(
+                            new InetSocketAddress(address, port), isSecure, group.port(), group.relays());
                     return port;
                 });
             }

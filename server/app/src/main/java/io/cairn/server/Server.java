@@ -84,6 +84,9 @@ public final class Server implements AutoCloseable {
             }
             addresses.listen();
             requests.monitoring.listen();
+            if (roles.group != null) {
+                addresses.preparePrimaryPort(roles.group);
+            }
         } catch (IOException | RuntimeException | Error e) {
             stopServices();
             throw e;

@@ -184,13 +184,13 @@ public final class Network implements AutoCloseable {
         route = ofGroup;
     }
 
-    /** Listens on the primary port of a standalone group. */
-    public void listenForPrimary(InetAddress address, int port, boolean isSecure, Relays relays) throws IOException {
+    /** Adds an address to the primary port of a standalone group, which opens it later. */
+    public void addPrimaryAddress(InetSocketAddress address, boolean isSecure, PrimaryPort port, Relays relays) throws IOException {
         ServerBootstrap bootstrap =
                 bootstrap(channel -> relay(channel, isSecure, relays)).channel(transport.serverChannel());
         bootstrap.option(ChannelOption.SO_REUSEADDR, true);
         bootstrap.childOption(ChannelOption.TCP_NODELAY, true);
-        bind(bootstrap, new InetSocketAddress(address, port));
+        port.add(address, bootstrap.option(ChannelOption.AUTO_READ, true));
     }
 
     private void serve(Channel channel, boolean isSecure) {

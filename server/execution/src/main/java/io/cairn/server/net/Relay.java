@@ -286,6 +286,9 @@ final class Relay extends ChannelInboundHandlerAdapter {
                 bytes.release();
                 return;
             }
+            if (state == State.WAITING) {
+                relays.primaryAnswered();
+            }
             if (state == State.WAITING && hasWaited && isInputEnded) {
                 client.close();
             } else if (state == State.WAITING && bytes.getByte(bytes.readerIndex()) == RelayPreamble.ACCEPTED) {

@@ -55,6 +55,7 @@ public final class Relays {
     private final Map<Channel, Long> stalledSinceMillis = new ConcurrentHashMap<>();
     private final ThreadPoolExecutor resolver = new ThreadPoolExecutor(
             0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), work -> Threads.daemon("relay-resolver", work));
+    private volatile boolean awaitsAnswer;
 
     /** Creates the registry, which has no thread until it must resolve a name. */
     public Relays(PrimaryRoute route, Sessions sessions, SourceAddress source, Transport transport, Clock clock) {
@@ -83,6 +84,16 @@ public final class Relays {
     /** The number of connections that wait or are relayed. */
     public int count() {
         return open.size();
+    }
+
+    /** Whether the primary has not answered since the last attempt to relay a client. */
+    public boolean awaitsAnswer() {
+        return awaitsAnswer;
+    }
+
+    /** Records that the client port of the primary is reachable. */
+    public void primaryAnswered() {
+        awaitsAnswer = false;
     }
 
     /** Makes every connection compare its primary with the current one. */
@@ -159,6 +170,7 @@ public final class Relays {
 
     /** Connects to the primary on the event loop of a client. */
     ChannelFuture connect(Channel client, InetSocketAddress address, ChannelInboundHandlerAdapter handler) {
+        awaitsAnswer = true;
         return new Bootstrap()
                 .group(client.eventLoop())
                 .channel(transport.socketChannel())

@@ -1,5 +1,7 @@
 package io.cairn.server.group;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import java.net.ConnectException;
 import static io.cairn.server.group.GroupIT.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -58,16 +60,14 @@ class PrimaryPortIT {
     @Test
     void relaysBytesWithinItsLimitsAndWithoutRights() throws Exception {
         add(Program.IN_PROCESS, Presets.NEVER_MILLIS, "--enable-debug-command", "local");
-        RawClient early = connect(nodes.start().get(0).primaryPort());
-        early.send(RawClient.request("SET", "early", "1"));
+        assertThrows(ConnectException.class, () -> connect(nodes.start().get(0).primaryPort()));
         Node primary = create();
-        assertEquals("+OK\r\n", early.reply());
         Node relay = nodes.get(1);
         RawClient client = connect(relay.primaryPort());
         String large = "x".repeat(8 << 20);
         assertEquals("+OK\r\n", client.call("SET", "large", large));
         assertEquals("$" + large.length() + "\r\n" + large + "\r\n", client.call("GET", "large"));
-        assertEquals("+OK\r\n", early.call("DEBUG", "SLEEP", "0"));
+        assertEquals("+OK\r\n", connect(primary.primaryPort()).call("DEBUG", "SLEEP", "0"));
         assertContains("DEBUG command not allowed", client.call("DEBUG", "SLEEP", "0"));
         client.send(RawClient.request("INCR", "counter"));
         assertEquals(":1\r\n", client.end());
@@ -344,6 +344,7 @@ class PrimaryPortIT {
         relay.awaitAll(List.of("group_state:no_majority", "ready:0"), "INFO", "cluster", "health");
         assertContains(
                 "MASTERDOWN", connect(relay.discoveryPort()).call("SENTINEL", "get-master-addr-by-name", "cairn"));
+        relay.awaitReply("group_primary_port:closed", "INFO", "cluster");
         links.heal();
         writer.awaitWrites(10);
         writer.close();

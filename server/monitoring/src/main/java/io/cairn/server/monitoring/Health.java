@@ -37,6 +37,7 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
             "cluster_down",
             "group_down",
             "joining",
+            "primary_port_closed",
             "reads_held",
             "replica_not_counting",
             "link_down",
@@ -482,6 +483,12 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                             ? "This node cannot reach a majority of its group."
                             : "The group has no primary.",
                     "This is normal for a moment during a failover. If it persists, run cairn status to find the nodes that are down, and check the cluster bus port.");
+        } else if (snapshot.text("group_primary_port").equals("closed")) {
+            critical(
+                    found,
+                    "primary_port_closed",
+                    "The primary port of this node refuses connections, although the group has a primary.",
+                    "Check that this node can connect to the primary, and that no other program uses the port. The server log has the cause.");
         }
         if (snapshot.has("group_users_differ")) {
             warning(

@@ -85,6 +85,11 @@ public final class GroupSetup {
         ClusterJoin join = new ClusterJoin(layout, login, change -> {});
         new GroupBootstrap(layout, join).bootstrapIfNew(true);
         join.joinAll();
+        for (NodeView node : join.survey().all()) {
+            if (node.info().text("group_primary_port").equals("closed")) {
+                throw new Rounds.Pending(node.address() + " to open its primary port; its server log has the details");
+            }
+        }
         return join.survey().all();
     }
 }

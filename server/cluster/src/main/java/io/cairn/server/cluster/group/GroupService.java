@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.group;
 
+import io.cairn.server.net.PrimaryPort;
 import io.cairn.engine.Engine;
 import io.cairn.replication.Replication;
 import io.cairn.replication.replica.LinkState;
@@ -59,6 +60,8 @@ public final class GroupService implements PrimaryRoute {
     private final UsersDigest usersDigest;
     private final ReplicaReads reads;
     private final Relays relays;
+    private final PrimaryPort port = new PrimaryPort();
+    private final PrimaryPortRule portRule = new PrimaryPortRule();
     private final DiscoveryPort discovery;
     private volatile @Nullable Primary primary;
     private volatile long primarySinceMillis;
@@ -98,6 +101,11 @@ public final class GroupService implements PrimaryRoute {
         return relays;
     }
 
+    /** The listening sockets of the primary port. */
+    public PrimaryPort port() {
+        return port;
+    }
+
     /** The port for Sentinel clients. */
     public DiscoveryPort discovery() {
         return discovery;
@@ -125,6 +133,10 @@ public final class GroupService implements PrimaryRoute {
         if (isSettled()) {
             settledMillis = now;
         }
+        if (replication.linkOutageMillis() == 0) {
+            relays.primaryAnswered();
+        }
+        updatePort();
     }
 
     private synchronized void update() {
@@ -145,6 +157,27 @@ public final class GroupService implements PrimaryRoute {
                                 owner.ip(),
                                 settings.port(owner, false),
                                 settings.port(owner, true)));
+        updatePort();
+    }
+
+    private synchronized void updatePort() {
+        if (portRule.update(portState(cluster.control().topology()), nowMillis(), holdMillis())) {
+            port.open();
+        } else {
+            port.close();
+        }
+    }
+
+    private PrimaryPortRule.State portState(Topology now) {
+        if (!isRunning || !GroupBus.hasJoined(now)) {
+            return PrimaryPortRule.State.OUTSIDE;
+        }
+        if (now.state() == Topology.State.MINORITY) {
+            return PrimaryPortRule.State.MINORITY;
+        }
+        // Replication alone can fail for reasons that do not affect a relay, such as a wrong masterauth.
+        boolean isUnreachable = !isPrimary() && replication.linkOutageMillis() > 0 && relays.awaitsAnswer();
+        return primary == null || isUnreachable ? PrimaryPortRule.State.WAITING : PrimaryPortRule.State.CONNECTED;
     }
 
     /** The data can change its role before the new topology is published, and clients must not see that as errors. */
@@ -231,6 +264,9 @@ public final class GroupService implements PrimaryRoute {
         }
         // INFO is not atomic, so this must also hold just before the node notices a failover, and just after it.
         fields.add("group_recently_settled", hasMajority && nowMillis() - settledMillis < holdMillis() ? 1 : 0);
+        if (port.isConfigured()) {
+            fields.add("group_primary_port", port.isOpen() ? "open" : "closed");
+        }
         fields.add("group_relayed_clients", relays.count());
         fields.add("group_draining", cluster.handover().isDraining() ? 1 : 0);
         long own = cluster.groupBus().own().usersDigest();
@@ -254,6 +290,7 @@ public final class GroupService implements PrimaryRoute {
     public void close() {
         synchronized (this) {
             isRunning = false;
+            updatePort();
             change(null);
         }
         discovery.close();
