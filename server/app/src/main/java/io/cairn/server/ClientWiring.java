@@ -47,6 +47,9 @@ final class ClientWiring {
         accessLog = new AccessLog(counters, () -> configuration.count(Directives.ACLLOG_LEN));
         tls = Tls.follow(configuration);
         descriptors = Descriptors.share(configuration);
+        long forClients = descriptors.forClients();
+        configuration.follow(
+                Directives.MAXCLIENTS, value -> sessions.spareDescriptors(forClients - Long.parseLong(value)));
         heapBudget = ClientHeap.budget(configuration, engine);
         followDiagnostics(configuration);
         configuration.follow(Directives.TRACKED_KEYS, value -> sessions.enforceTrackingLimit());

@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * The connections of the primary port that wait for a primary or are relayed to it, and the limits that they share.
  *
- * <p>Each counts twice towards {@code maxclients}, because it needs two descriptors. All of them together buffer at most
+ * <p>Each {@linkplain Sessions#count counts} towards {@code maxclients}. All of them together buffer at most
  * an eighth of the direct memory. A relay cannot see whether a client has logged in, so the primary {@linkplain RelayPreamble
  * closes} one that has not. That end may not reach a client that does not read, which is therefore evicted for a new one.
  *
@@ -37,7 +37,6 @@ public final class Relays {
     /** How long a former primary has to send its last replies. */
     static final long DRAIN_MILLIS = 1_000;
 
-    private static final int DESCRIPTORS = 2;
     private static final int MIN_READ_BYTES = 512;
     private static final int MAX_READ_BYTES = 64 << 10;
     private static final int FIRST_READ_BYTES = 4 << 10;
@@ -134,12 +133,12 @@ public final class Relays {
 
     void add(Channel client, Runnable check) {
         open.put(client, check);
-        sessions.arriving(DESCRIPTORS);
+        sessions.relayed(1);
     }
 
     void remove(Channel client) {
         if (open.remove(client) != null) {
-            sessions.arriving(-DESCRIPTORS);
+            sessions.relayed(-1);
         }
     }
 

@@ -20,7 +20,9 @@ public final class Sessions {
     private final Map<Long, Session> byId = new ConcurrentSkipListMap<>();
     private final AtomicLong nextId = new AtomicLong(1);
     private final AtomicInteger arriving = new AtomicInteger();
+    private final AtomicInteger relayed = new AtomicInteger();
     private final Cursors cursors = new Cursors(new SplittableRandom());
+    private volatile long spareDescriptors;
 
     /** The SCAN cursors. */
     public Cursors cursors() {
@@ -47,17 +49,36 @@ public final class Sessions {
         arriving.addAndGet(more);
     }
 
-    /** Number of clients, including connections that have no session yet. */
-    public int count() {
-        return byId.size() + arriving.get();
+    /** Adjusts the number of clients that this node relays to its primary. */
+    public void relayed(int more) {
+        relayed.addAndGet(more);
+    }
+
+    /** Sets the number of file descriptors that clients may use beyond {@code maxclients}. */
+    public void spareDescriptors(long count) {
+        spareDescriptors = count;
     }
 
     /**
-     * Whether further connections for the primary port or the discovery port of a standalone group fit. They leave an eighth
+     * The number that {@code maxclients} limits, including connections that have no session. A relayed client needs a second
+     * file descriptor, and counts twice if no spare one is left.
+     */
+    public int count() {
+        int relays = relayed.get();
+        return byId.size() + arriving.get() + relays + (int) Math.max(0, relays - spareDescriptors);
+    }
+
+    /**
+     * The {@link #count} at which the relay and the discovery port of a standalone group refuse clients. They leave an eighth
      * of the limit to this node's own clients and to the other members.
      */
+    public static long guestLimit(long maxClients) {
+        return maxClients - maxClients / 8;
+    }
+
+    /** Whether further connections fit within the {@link #guestLimit}. */
     public boolean hasRoomForGuests(int connections, long maxClients) {
-        return count() + connections <= maxClients - maxClients / 8;
+        return count() + connections <= guestLimit(maxClients);
     }
 
     /** Closes the oldest unauthenticated client that has had time to authenticate; returns whether there was one. */

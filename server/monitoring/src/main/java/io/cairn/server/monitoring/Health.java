@@ -534,11 +534,18 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                     "The disk has " + free / MIB + " MB free. Writes are rejected below " + minFree / MIB + " MB.",
                     "Free disk space, or lower wal-retention-bytes.");
         }
-        if (snapshot.number("connected_clients") > CLIENTS_WARNING_RATIO * snapshot.number("maxclients")) {
+        // The lower limit of a relay is applied to a primary too, whose clients may all be relayed after a failover.
+        long clients =
+                snapshot.number(snapshot.has("group_counted_clients") ? "group_counted_clients" : "connected_clients");
+        long maxClients = snapshot.number(snapshot.has("group_max_clients") ? "group_max_clients" : "maxclients");
+        if (clients > CLIENTS_WARNING_RATIO * maxClients) {
             warning(
                     found,
                     "clients_many",
-                    "The number of clients is close to maxclients.",
+                    snapshot.has("group_max_clients")
+                            ? "The number of clients (" + clients + ", including relayed ones) is close to "
+                                    + maxClients + ", the part of maxclients that a relay may use."
+                            : "The number of clients is close to maxclients.",
                     "Check CLIENT LIST for leaked connections, or raise maxclients and the open file limit.");
         }
         if (snapshot.number("clients_waiting_for_heap") > 0) {

@@ -102,7 +102,7 @@ final class StatusPage {
         long lookups = hits + snapshot.number("keyspace_misses");
         page.add("<dl id=now>");
         tile("Commands per second", number(snapshot.number("instantaneous_ops_per_sec")));
-        tile("Clients", number(snapshot.number("connected_clients")));
+        tile("Clients", number(snapshot.number("connected_clients") + snapshot.number("group_relayed_clients")));
         tile(
                 "Keys",
                 number(snapshot.groups("db").values().stream()

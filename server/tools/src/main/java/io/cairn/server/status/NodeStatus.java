@@ -142,7 +142,7 @@ record NodeStatus(
                 isReplica ? "replica" : "primary",
                 info.number(isReplica ? "slave_repl_offset" : "master_repl_offset"),
                 keys(info),
-                info.number("connected_clients"),
+                info.number("connected_clients") + info.number("group_relayed_clients"),
                 info.number("instantaneous_ops_per_sec"),
                 info.number("used_memory"),
                 info.optionalNumber("disk_free_bytes"),

@@ -268,6 +268,10 @@ public final class GroupService implements PrimaryRoute {
             fields.add("group_primary_port", port.isOpen() ? "open" : "closed");
         }
         fields.add("group_relayed_clients", relays.count());
+        fields.add("group_counted_clients", sessions.count());
+        if (port.isConfigured()) {
+            fields.add("group_max_clients", Sessions.guestLimit(configuration.number(Directives.MAXCLIENTS)));
+        }
         fields.add("group_draining", cluster.handover().isDraining() ? 1 : 0);
         long own = cluster.groupBus().own().usersDigest();
         List<String> differing = new ArrayList<>();
