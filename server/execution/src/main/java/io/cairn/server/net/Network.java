@@ -185,7 +185,8 @@ public final class Network implements AutoCloseable {
     }
 
     /** Adds an address to the primary port of a standalone group, which opens it later. */
-    public void addPrimaryAddress(InetSocketAddress address, boolean isSecure, PrimaryPort port, Relays relays) throws IOException {
+    public void addPrimaryAddress(InetSocketAddress address, boolean isSecure, PrimaryPort port, Relays relays)
+            throws IOException {
         ServerBootstrap bootstrap =
                 bootstrap(channel -> relay(channel, isSecure, relays)).channel(transport.serverChannel());
         bootstrap.option(ChannelOption.SO_REUSEADDR, true);
@@ -205,7 +206,9 @@ public final class Network implements AutoCloseable {
         serve(channel, isSecure);
         PrimaryRoute ofGroup = route;
         if (ofGroup != null) {
-            channel.pipeline().addFirst(new RelayPreamble(ofGroup, services.clients(), isSecure, Network::hasLoggedIn));
+            channel.pipeline()
+                    .addFirst(
+                            new RelayPreamble(ofGroup, services.clients(), transport, isSecure, Network::hasLoggedIn));
         }
     }
 

@@ -26,6 +26,9 @@ public interface PrimaryRoute {
     /** How long a new connection waits for a primary. */
     long holdMillis();
 
+    /** The node timeout, after which an idle connection between a relay and the primary is probed. */
+    long timeoutMillis();
+
     /** Whether this node is the primary. */
     default boolean isPrimary() {
         Primary now = primary();

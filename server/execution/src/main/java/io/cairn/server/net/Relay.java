@@ -136,6 +136,7 @@ final class Relay extends ChannelInboundHandlerAdapter {
         upstream = connecting.channel();
         connecting.addListener(done -> {
             if (done.isSuccess()) {
+                relays.connected((SocketChannel) connecting.channel());
                 connecting.channel().writeAndFlush(RelayPreamble.of(isLoopback));
             } else if (number == attempt) {
                 LOG.debug("cannot connect to the primary, retrying address={}", address, done.cause());

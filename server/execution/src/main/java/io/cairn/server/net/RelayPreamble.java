@@ -6,6 +6,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.AttributeKey;
 import java.nio.charset.StandardCharsets;
@@ -38,12 +39,19 @@ final class RelayPreamble extends ByteToMessageDecoder {
 
     private final PrimaryRoute route;
     private final Clients clients;
+    private final Transport transport;
     private final boolean isSecure;
     private final Predicate<Channel> hasLoggedIn;
 
-    RelayPreamble(PrimaryRoute route, Clients clients, boolean isSecure, Predicate<Channel> hasLoggedIn) {
+    RelayPreamble(
+            PrimaryRoute route,
+            Clients clients,
+            Transport transport,
+            boolean isSecure,
+            Predicate<Channel> hasLoggedIn) {
         this.route = route;
         this.clients = clients;
+        this.transport = transport;
         this.isSecure = isSecure;
         this.hasLoggedIn = hasLoggedIn;
     }
@@ -64,6 +72,8 @@ final class RelayPreamble extends ByteToMessageDecoder {
             ctx.channel().attr(Session.RELAYED).set(true);
             ctx.channel().attr(NEEDS_PRIMARY).set(route::isPrimary);
             if (refusal == null && route.acceptsClients()) {
+                // Otherwise a blocked client that its relay has closed would still pop an element.
+                DeadLinkWatch.start((SocketChannel) ctx.channel(), transport, route.timeoutMillis());
                 ctx.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {ACCEPTED}));
                 ctx.pipeline().remove(this);
                 requireLogin(ctx.channel());

@@ -1,5 +1,6 @@
 package io.cairn.server.net;
 
+import io.netty.channel.socket.SocketChannel;
 import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Clock;
 import io.cairn.platform.time.Stopwatch;
@@ -167,6 +168,11 @@ public final class Relays {
                 : CompletableFuture.supplyAsync(() -> new InetSocketAddress(host, port), resolver);
     }
 
+    /** Called when a connection to the primary has been established. */
+    void connected(SocketChannel upstream) {
+        DeadLinkWatch.start(upstream, transport, route.timeoutMillis());
+    }
+
     /** Connects to the primary on the event loop of a client. */
     ChannelFuture connect(Channel client, InetSocketAddress address, ChannelInboundHandlerAdapter handler) {
         awaitsAnswer = true;
@@ -180,7 +186,6 @@ public final class Relays {
                         new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, FIRST_READ_BYTES, MAX_READ_BYTES)
                                 .maxMessagesPerRead(1))
                 .option(ChannelOption.TCP_NODELAY, true)
-                .option(ChannelOption.SO_KEEPALIVE, true)
                 .option(ChannelOption.AUTO_CLOSE, false) // After a failed write, replies may still be unread.
                 .handler(handler)
                 .connect(address, source.towards(address));

@@ -9,6 +9,7 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.epoll.EpollTcpInfo;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioChannelOption;
@@ -21,6 +22,7 @@ import io.netty.channel.uring.IoUringChannelOption;
 import io.netty.channel.uring.IoUringIoHandler;
 import io.netty.channel.uring.IoUringServerSocketChannel;
 import io.netty.channel.uring.IoUringSocketChannel;
+import io.netty.channel.uring.IoUringTcpInfo;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.spi.SelectorProvider;
@@ -108,6 +110,34 @@ public enum Transport {
         channel.config().setOption(options.idle(), idle);
         channel.config().setOption(options.interval(), Math.max(1, idle / KEEPALIVE_PROBES));
         channel.config().setOption(options.probes(), KEEPALIVE_PROBES);
+    }
+
+    /**
+     * The state of output that the peer has not acknowledged.
+     *
+     * @param retries the retransmissions and probes in a row that got no answer
+     * @param silentMillis the time since the last acknowledgement
+     */
+    record PendingOutput(int retries, long silentMillis) {}
+
+    /** Returns null if the peer has acknowledged all output, and always with NIO, which cannot read {@code TCP_INFO}. */
+    @Nullable
+    PendingOutput pendingOutput(SocketChannel channel) {
+        return switch (this) {
+            case EPOLL -> {
+                EpollTcpInfo info = ((EpollSocketChannel) channel).tcpInfo();
+                yield info.unacked() == 0 && info.backoff() == 0
+                        ? null
+                        : new PendingOutput(info.retransmits() + info.probes(), info.lastAckRecv());
+            }
+            case IO_URING -> {
+                IoUringTcpInfo info = ((IoUringSocketChannel) channel).tcpInfo();
+                yield info.unacked() == 0 && info.backoff() == 0
+                        ? null
+                        : new PendingOutput(info.retransmits() + info.probes(), info.lastAckRecv());
+            }
+            case NIO -> null;
+        };
     }
 
     private record KeepAliveOptions(

@@ -60,6 +60,11 @@ class RelayIT {
         }
 
         @Override
+        public long timeoutMillis() {
+            return Presets.NEVER_MILLIS;
+        }
+
+        @Override
         public long holdMillis() {
             return Presets.NEVER_MILLIS;
         }

@@ -1,6 +1,5 @@
 package io.cairn.server.cluster.group;
 
-import io.cairn.server.net.PrimaryPort;
 import io.cairn.engine.Engine;
 import io.cairn.replication.Replication;
 import io.cairn.replication.replica.LinkState;
@@ -19,6 +18,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.info.InfoSection;
+import io.cairn.server.net.PrimaryPort;
 import io.cairn.server.net.PrimaryRoute;
 import io.cairn.server.net.Relays;
 import io.cairn.server.net.Transport;
@@ -129,7 +129,8 @@ public final class GroupService implements PrimaryRoute {
                         configuration.count(GroupDirectives.DISCOVERY_PORT),
                         usersDigest.value(now),
                         new Standing(configuration.count(Directives.REPLICA_PRIORITY), false),
-                        PromotionReason.UNKNOWN, reads.update(cluster.groupBus().own().standing().hasUnreadyIndex())));
+                        PromotionReason.UNKNOWN,
+                        reads.update(cluster.groupBus().own().standing().hasUnreadyIndex())));
         if (isSettled()) {
             settledMillis = now;
         }
@@ -240,7 +241,8 @@ public final class GroupService implements PrimaryRoute {
                         || !link.isExpectedToCount(engine.context().committed().required()));
     }
 
-    private long timeoutMillis() {
+    @Override
+    public long timeoutMillis() {
         return configuration.number(ClusterDirectives.NODE_TIMEOUT);
     }
 
