@@ -121,23 +121,27 @@ final class Relay extends ChannelInboundHandlerAdapter {
                 target = primary;
                 int number = attempt;
                 relays.resolve(primary.host(), port)
-                        .thenAcceptAsync(address -> connect(address, number), client.eventLoop());
+                        .thenAcceptAsync(
+                                address -> connect(address, relays.reusableSource(address), number),
+                                client.eventLoop());
             } else {
                 hasWaited = true;
             }
         }
     }
 
-    private void connect(InetSocketAddress address, int number) {
+    private void connect(InetSocketAddress address, @Nullable InetSocketAddress from, int number) {
         if (number != attempt) {
             return;
         }
-        ChannelFuture connecting = relays.connect(client, address, new Upstream(number));
+        ChannelFuture connecting = relays.connect(client, address, from, new Upstream(number));
         upstream = connecting.channel();
         connecting.addListener(done -> {
             if (done.isSuccess()) {
-                relays.connected((SocketChannel) connecting.channel());
+                relays.connected((SocketChannel) connecting.channel(), address);
                 connecting.channel().writeAndFlush(RelayPreamble.of(isLoopback));
+            } else if (from != null) {
+                connect(address, null, number); // Another socket may have taken the port.
             } else if (number == attempt) {
                 LOG.debug("cannot connect to the primary, retrying address={}", address, done.cause());
                 abandonAttempt();

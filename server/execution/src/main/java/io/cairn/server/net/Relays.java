@@ -1,6 +1,5 @@
 package io.cairn.server.net;
 
-import io.netty.channel.socket.SocketChannel;
 import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Clock;
 import io.cairn.platform.time.Stopwatch;
@@ -13,6 +12,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.socket.SocketChannel;
 import io.netty.resolver.NoopAddressResolverGroup;
 import io.netty.util.NetUtil;
 import io.netty.util.internal.PlatformDependent;
@@ -24,6 +24,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The connections of the primary port that wait for a primary or are relayed to it, and the limits that they share.
@@ -50,6 +51,7 @@ public final class Relays {
     private final Transport transport;
     private final Clock clock;
     private final long maxBufferedBytes;
+    private final SourcePorts sourcePorts = new SourcePorts();
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final Map<Channel, Runnable> open = new ConcurrentHashMap<>();
     private final Map<Channel, Long> stalledSinceMillis = new ConcurrentHashMap<>();
@@ -169,12 +171,29 @@ public final class Relays {
     }
 
     /** Called when a connection to the primary has been established. */
-    void connected(SocketChannel upstream) {
+    void connected(SocketChannel upstream, InetSocketAddress target) {
         DeadLinkWatch.start(upstream, transport, route.timeoutMillis());
+        InetSocketAddress local = upstream.localAddress();
+        upstream.closeFuture().addListener(closed -> sourcePorts.add(local, target, clock.monotonicMillis()));
     }
 
-    /** Connects to the primary on the event loop of a client. */
-    ChannelFuture connect(Channel client, InetSocketAddress address, ChannelInboundHandlerAdapter handler) {
+    /** Returns one of the {@link SourcePorts}, unless there is none or {@code bind-source-addr} has changed. */
+    @Nullable
+    InetSocketAddress reusableSource(InetSocketAddress target) {
+        InetSocketAddress used = sourcePorts.take(target, clock.monotonicMillis());
+        if (used == null) {
+            return null;
+        }
+        InetSocketAddress configured = source.towards(target);
+        return configured == null || configured.getAddress().equals(used.getAddress()) ? used : null;
+    }
+
+    /** Connects to the primary on the event loop of a client, from a new port if {@code from} is null. */
+    ChannelFuture connect(
+            Channel client,
+            InetSocketAddress address,
+            @Nullable InetSocketAddress from,
+            ChannelInboundHandlerAdapter handler) {
         awaitsAnswer = true;
         return new Bootstrap()
                 .group(client.eventLoop())
@@ -186,8 +205,9 @@ public final class Relays {
                         new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, FIRST_READ_BYTES, MAX_READ_BYTES)
                                 .maxMessagesPerRead(1))
                 .option(ChannelOption.TCP_NODELAY, true)
+                .option(ChannelOption.SO_REUSEADDR, true)
                 .option(ChannelOption.AUTO_CLOSE, false) // After a failed write, replies may still be unread.
                 .handler(handler)
-                .connect(address, source.towards(address));
+                .connect(address, from != null ? from : source.towards(address));
     }
 }
