@@ -1,10 +1,9 @@
 package io.cairn.server.group;
 
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import java.net.ConnectException;
 import static io.cairn.server.group.GroupIT.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.cairn.server.tls.SecureClient;
 import io.cairn.testing.nodes.Links;
@@ -23,6 +22,7 @@ import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.tls.TestAuthority;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,6 +97,25 @@ class PrimaryPortIT {
         stranger.send(RawClient.request("GET", "counter") + RawClient.request("AUTH", "secret"));
         assertContains("NOAUTH", stranger.reply());
         assertEquals("+OK\r\n", stranger.reply());
+    }
+
+    @Test
+    void relayedClientsCountInHealthAndMetricsBeforeAnyIsRefused() throws Exception {
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS, "--maxclients", "80");
+        int metricsPort = FreePort.find();
+        Node relay = nodes.get(1).with("--metrics-port", "" + metricsPort);
+        Node primary = create();
+        for (int i = 0; i < 64; i++) {
+            assertEquals("+PONG\r\n", connect(relay.primaryPort()).call("PING"));
+        }
+        assertContains("code=clients_many", relay.text("INFO", "health"));
+        assertContains("code=clients_many", primary.text("INFO", "health"));
+        RawClient scraper = connect(metricsPort);
+        scraper.send("GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+        String page = scraper.readAll();
+        assertContains("\ncairn_relayed_clients 64\n", page);
+        assertContains("\ncairn_group_max_clients 70\n", page);
+        assertContains("problem=\"clients_many\"", page);
     }
 
     @Test

@@ -17,10 +17,13 @@ import io.cairn.testing.server.RawClient;
 import io.netty.channel.socket.SocketChannel;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -144,6 +147,47 @@ class RelayIT {
         connect(LOCAL);
         acceptWith("\0RELAY1L");
         assertEquals(4, sessions.count());
+        sessions.spareDescriptors(1);
+        assertEquals(3, sessions.count());
+        sessions.spareDescriptors(100);
+        assertEquals(2, sessions.count());
+    }
+
+    /** Relays a client that ends its input before the reply, and returns the source port of the relay. */
+    private int relayShortConnection() throws IOException {
+        int sourcePort;
+        try (RawClient client = connect(LOCAL)) {
+            client.send("request");
+            client.sendsNoMore();
+            try (Socket upstream = acceptWith("\0RELAY1L")) {
+                sourcePort = upstream.getPort();
+                upstream.getOutputStream().write(RelayPreamble.ACCEPTED);
+                upstream.getOutputStream().write(upstream.getInputStream().readAllBytes());
+            }
+            assertEquals("request", client.readAll());
+        }
+        return sourcePort;
+    }
+
+    @Test
+    void reusesSourcePortsAndSkipsOneThatIsTaken() throws Exception {
+        List<Integer> ports = new ArrayList<>();
+        for (int i = 0; i <= SourcePorts.RESERVE; i++) {
+            ports.add(relayShortConnection());
+        }
+        // The sockets of other tests can share a port, so it may take several attempts.
+        Await.await("the oldest port is used again", () -> {
+            ports.add(relayShortConnection());
+            return ports.remove(0).equals(ports.get(ports.size() - 1));
+        });
+        Await.await("a client is relayed while the oldest port is taken", () -> {
+            try (ServerSocket taken = new ServerSocket(ports.remove(0), 1, InetAddress.getLoopbackAddress())) {
+                return relayShortConnection() != taken.getLocalPort();
+            } catch (BindException e) {
+                ports.add(relayShortConnection());
+                return false;
+            }
+        });
     }
 
     @Test
