@@ -52,6 +52,13 @@ final class SearchModule implements AutoCloseable {
         return indexes.cacheBytes();
     }
 
+    /** An unsupported index does not count, because it is not ready on any node. */
+    boolean hasUnreadyIndex() {
+        return indexes.all().stream()
+                .map(Index::state)
+                .anyMatch(state -> state != State.READY && state != State.UNSUPPORTED);
+    }
+
     /** Adds the fields of the Search section of INFO. */
     void addTo(InfoSection.Fields fields) {
         List<Index> all = indexes.all();

@@ -105,6 +105,12 @@ final class SearchService implements AutoCloseable {
         return loaded == null ? 0 : loaded.cacheBytes();
     }
 
+    /** Returns whether an index is being built, is catching up or has failed. It does not block. */
+    boolean hasUnreadyIndex() {
+        SearchModule loaded = module;
+        return loaded != null && loaded.hasUnreadyIndex();
+    }
+
     /** Returns the Search section of INFO. */
     InfoSection section() {
         return new InfoSection("Search", false, fields -> {

@@ -180,7 +180,7 @@ public final class Server implements AutoCloseable {
         services.savePoints.start();
         clients.loading.end();
         if (roles.group != null) {
-            roles.group.start();
+            roles.group.start(services.search::hasUnreadyIndex);
         }
         requests.network.accept();
     }

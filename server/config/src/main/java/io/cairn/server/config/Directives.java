@@ -300,7 +300,7 @@ public final class Directives {
             .directive(Kind.INTEGER, "replica-priority", "100")
             .aliases("slave-priority")
             .range(0, MAX_INT)
-            .doc("Priority for promotion by Sentinel, which prefers lower values; 0 for never.");
+            .doc("Priority for promotion by Sentinel or a standalone group, which prefer lower values; 0 for never.");
     public static final Directive REPLICA_ANNOUNCED = REPLICATION
             .directive(Kind.YES_NO, "replica-announced", "yes")
             .doc("Whether Sentinel reports this replica to clients.");

@@ -18,6 +18,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.info.InfoSection;
+import io.cairn.server.info.InfoValues;
 import io.cairn.server.net.PrimaryPort;
 import io.cairn.server.net.PrimaryRoute;
 import io.cairn.server.net.Relays;
@@ -29,6 +30,7 @@ import io.cairn.server.tls.Tls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,6 +65,8 @@ public final class GroupService implements PrimaryRoute {
     private final PrimaryPort port = new PrimaryPort();
     private final PrimaryPortRule portRule = new PrimaryPortRule();
     private final DiscoveryPort discovery;
+    private final RoleHistory history = new RoleHistory();
+    private volatile BooleanSupplier hasUnreadyIndex = () -> false;
     private volatile @Nullable Primary primary;
     private volatile long primarySinceMillis;
     private volatile long settledMillis = NEVER;
@@ -111,8 +115,13 @@ public final class GroupService implements PrimaryRoute {
         return discovery;
     }
 
-    /** Starts to follow the topology. */
-    public void start() {
+    /**
+     * Starts to follow the topology.
+     *
+     * @param hasUnreadyIndex tells without blocking whether a search index of this node cannot answer queries
+     */
+    public void start(BooleanSupplier hasUnreadyIndex) {
+        this.hasUnreadyIndex = hasUnreadyIndex;
         synchronized (this) {
             isRunning = true;
         }
@@ -124,13 +133,15 @@ public final class GroupService implements PrimaryRoute {
 
     private void tick() {
         long now = nowMillis();
+        boolean isIndexUnready = hasUnreadyIndex.getAsBoolean();
         cluster.groupBus()
                 .announce(new MemberNote(
                         configuration.count(GroupDirectives.DISCOVERY_PORT),
                         usersDigest.value(now),
-                        new Standing(configuration.count(Directives.REPLICA_PRIORITY), false),
-                        PromotionReason.UNKNOWN,
-                        reads.update(cluster.groupBus().own().standing().hasUnreadyIndex())));
+                        new Standing(configuration.count(Directives.REPLICA_PRIORITY), isIndexUnready),
+                        cluster.promotionReason(),
+                        reads.update(isIndexUnready)));
+        recordPrimary();
         if (isSettled()) {
             settledMillis = now;
         }
@@ -140,7 +151,18 @@ public final class GroupService implements PrimaryRoute {
         updatePort();
     }
 
+    private synchronized void recordPrimary() {
+        ClusterNode owner = cluster.control().topology().owner(0);
+        if (owner != null && !owner.ip().isEmpty()) {
+            PromotionReason reason = cluster.groupBus().latestNote(owner.id()).promotionReason();
+            history.observe(
+                    new RoleHistory.Term(owner.id(), owner.ip() + ":" + owner.port(), owner.configEpoch(), reason),
+                    engine.clock().wallMillis());
+        }
+    }
+
     private synchronized void update() {
+        recordPrimary();
         Topology now = cluster.control().topology();
         ClusterNode owner = now.owner(0);
         boolean isKnown = isRunning
@@ -275,6 +297,7 @@ public final class GroupService implements PrimaryRoute {
             fields.add("group_max_clients", Sessions.guestLimit(configuration.number(Directives.MAXCLIENTS)));
         }
         fields.add("group_draining", cluster.handover().isDraining() ? 1 : 0);
+        addSuccession(fields);
         long own = cluster.groupBus().own().usersDigest();
         List<String> differing = new ArrayList<>();
         for (ClusterNode node : now.nodes()) {
@@ -289,6 +312,18 @@ public final class GroupService implements PrimaryRoute {
         }
         if (!differing.isEmpty()) {
             fields.add("group_users_differ", String.join(" ", differing));
+        }
+    }
+
+    private void addSuccession(InfoSection.Fields fields) {
+        fields.add("group_min_replicas_to_ack", configuration.number(Directives.MIN_REPLICAS_TO_ACK));
+        List<String> successors = cluster.successors();
+        if (!successors.isEmpty()) {
+            fields.add("group_successors", String.join(",", successors));
+        }
+        List<InfoValues> changes = history.lines();
+        for (int i = 0; i < changes.size(); i++) {
+            fields.add("group_role_change" + i, changes.get(i));
         }
     }
 

@@ -10,6 +10,7 @@ import io.cairn.server.cluster.bus.BusMessage.Publish;
 import io.cairn.server.cluster.bus.BusMessage.ShardState;
 import io.cairn.server.cluster.bus.BusMessage.Update;
 import io.cairn.server.cluster.bus.Header;
+import io.cairn.server.cluster.bus.PromotionReason;
 import io.cairn.server.command.CommandException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -51,6 +52,7 @@ public final class ClusterMachine {
     private final Heartbeats heartbeats;
     private final Votes votes;
     private final ManualFailover manualFailover;
+    private final SuccessorOrder order;
     private final Resignation resignation;
     private final StepDown stepDown;
     private final ShardReports shard;
@@ -79,10 +81,12 @@ public final class ClusterMachine {
         votes = new Votes(nodes, ports, messenger);
         manualFailover = new ManualFailover(nodes, ports, messenger);
         shard = new ShardReports(nodes, ports, messenger, claims, role, backoff);
-        resignation = new Resignation(nodes, ports, electorate, manualFailover, shard);
-        stepDown = new StepDown(nodes, ports, electorate, manualFailover, shard);
+        order = new SuccessorOrder(ports);
+        resignation = new Resignation(nodes, ports, electorate, manualFailover, shard, order);
+        stepDown = new StepDown(nodes, ports, electorate, manualFailover, shard, order);
         guard = new ElectionGuard(nodes, ports, messenger, shard);
-        election = new FailoverElection(nodes, ports, messenger, role, manualFailover, guard, electorate, backoff);
+        election =
+                new FailoverElection(nodes, ports, messenger, role, manualFailover, guard, electorate, backoff, order);
         migration = new ReplicaMigration(nodes, ports, role, electorate);
         operator = new Operator(nodes, ports, messenger, role, claims, manualFailover, guard);
         describeMyself(); // Clients may ask for the address before the first tick.
@@ -110,6 +114,14 @@ public final class ClusterMachine {
 
     boolean doMembersVote() {
         return doMembersVote;
+    }
+
+    List<String> successors() {
+        return resignation.successors();
+    }
+
+    PromotionReason promotionReason() {
+        return role.promotionReason();
     }
 
     /** See {@link Resignation#begin}. */
@@ -249,6 +261,7 @@ public final class ClusterMachine {
             detector.begin();
         }
         tickedMillis = now;
+        order.tick();
         stepDown.tick();
         if (isSilent()) {
             settle(true);

@@ -45,6 +45,11 @@ final class ElectionGuard {
         return ports.report().isSynchronous() || ports.mayLackCommittedWrites();
     }
 
+    /** See {@link ShardReports#isLastResort}. */
+    boolean isLastResort() {
+        return shard.isLastResort();
+    }
+
     /** Returns the IDs of the nodes that block the failover. Callable from any thread. */
     List<String> awaited() {
         return awaited;

@@ -2,6 +2,7 @@ package io.cairn.server.cluster.node;
 
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.bus.Header;
+import io.cairn.server.cluster.bus.PromotionReason;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The delay grows by one second for each replica with a higher replication offset. If several primaries fail at
  * once, their shards hold elections one after another, because a node votes only once per epoch. A replica that is
- * {@linkplain NodePorts#isLastResort the last resort} ranks after all others, whatever its offset.
+ * {@linkplain ShardReports#isLastResort the last resort} ranks after all others, whatever its offset.
  *
  * <p>A replica with a large apply lag catches up first, for at most one node timeout, or three if its primary is
  * reachable again. It could not accept writes earlier anyway, and meanwhile the primary can continue, whereas after an
@@ -48,6 +49,7 @@ final class FailoverElection {
     private final ElectionGuard guard;
     private final Electorate electorate;
     private final ElectionBackoff backoff;
+    private final SuccessorOrder order;
     private final Set<KnownNode> votes = new HashSet<>();
     private volatile List<String> awaitedVoters = List.of();
     private boolean doMembersVote;
@@ -72,7 +74,9 @@ final class FailoverElection {
             ManualFailover manualFailover,
             ElectionGuard guard,
             Electorate electorate,
-            ElectionBackoff backoff) {
+            ElectionBackoff backoff,
+            SuccessorOrder order) {
+        this.order = order;
         this.backoff = backoff;
         this.electorate = electorate;
         this.guard = guard;
@@ -236,16 +240,15 @@ final class FailoverElection {
         if (!doMembersVote) {
             return DELAY_MILLIS + ports.random().nextInt((int) DELAY_MILLIS) + shardsBefore(former) * SHARD_MILLIS;
         }
-        String myself = nodes.myself().id();
-        return MEMBER_MILLIS
-                * electorate.votingMembers().stream()
-                        .filter(voter -> voter != former && voter.id().compareTo(myself) < 0)
-                        .count();
+        List<KnownNode> candidates = electorate.votingMembers().stream()
+                .filter(voter -> voter != former)
+                .toList();
+        return MEMBER_MILLIS * order.positionInElection(nodes.myself(), candidates);
     }
 
     private long rank(KnownNode former) {
         int replicas = nodes.replicasOf(former).size();
-        if (ports.isLastResort() && replicas > 1) {
+        if (guard.isLastResort() && replicas > 1) {
             return replicas + 1L; // The last intact replica needs time to win its election.
         }
         if (guard.applies()) {
@@ -317,15 +320,26 @@ final class FailoverElection {
         countVotes(former);
     }
 
+    /** A primary that cannot hand over falls silent, but its last messages have shown its fault. */
+    private static PromotionReason failure(KnownNode former) {
+        if (!former.canLead) {
+            return PromotionReason.PRIMARY_FAULT;
+        }
+        return former.isUnfollowable && !former.isFailing()
+                ? PromotionReason.PRIMARY_UNFOLLOWABLE
+                : PromotionReason.PRIMARY_UNREACHABLE;
+    }
+
     private void countVotes(KnownNode former) {
         if (hasEnoughVotes(former) && (!isManual || manualFailover.mayTakeOver() || mayReplace(former))) {
             isWon = true;
             long won = epoch;
+            PromotionReason reason = isManual ? manualFailover.reason() : failure(former);
             LOG.info("failover election won epoch={} votes={}", won, votes.size());
             role.lead(promotion, () -> {
                 if (isWon && epoch == won) { // A manual failover may have timed out meanwhile.
                     end();
-                    role.replace(former, won);
+                    role.replace(former, won, reason);
                     manualFailover.end();
                 }
             });

@@ -3,6 +3,7 @@ package io.cairn.server.cluster.node;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.bus.BusMessage;
 import io.cairn.server.cluster.bus.Header;
+import io.cairn.server.cluster.bus.PromotionReason;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,6 +46,7 @@ final class ManualFailover {
     private boolean isReached;
 
     private Mode mode = Mode.COORDINATED;
+    private PromotionReason reason = PromotionReason.UNKNOWN;
 
     ManualFailover(KnownNodes nodes, NodePorts ports, Messenger messenger) {
         this.nodes = nodes;
@@ -54,7 +56,14 @@ final class ManualFailover {
 
     /** On the replica: starts the failover. */
     void begin(KnownNode primary, Mode how) {
-        start(primary, how);
+        start(
+                primary,
+                how,
+                switch (how) {
+                    case COORDINATED -> PromotionReason.HANDOVER;
+                    case SUCCESSION -> PromotionReason.PRIMARY_SHUTDOWN;
+                    case FORCED -> PromotionReason.FORCED;
+                });
         if (how == Mode.COORDINATED) {
             // Right after another failover, the primary and the voters may not know whose replica this node is.
             messenger.broadcastPong(nodes.others());
@@ -62,10 +71,11 @@ final class ManualFailover {
         }
     }
 
-    private void start(KnownNode primary, Mode how) {
+    private void start(KnownNode primary, Mode how, PromotionReason why) {
         end();
         untilMillis = ports.nowMillis() + ports.settings().manualFailoverMillis();
         mode = how;
+        reason = why;
         LOG.info("manual failover started primary={} forced={}", primary, how != Mode.COORDINATED);
     }
 
@@ -82,7 +92,7 @@ final class ManualFailover {
     /** Handles the MFSTART of a replica, or of a primary that has paused writes. */
     void asked(KnownNode by, Header header) {
         if (by == nodes.myself().primary() && header.marks().contains(Header.Mark.PAUSED)) {
-            start(by, Mode.COORDINATED);
+            start(by, Mode.COORDINATED, by.canLead ? PromotionReason.PRIMARY_SHUTDOWN : PromotionReason.PRIMARY_FAULT);
             heard(by, header);
             return;
         }
@@ -155,6 +165,11 @@ final class ManualFailover {
 
     boolean isSuccessor(KnownNode replica) {
         return successor == replica;
+    }
+
+    /** On the replica: returns why the last manual failover was started. */
+    PromotionReason reason() {
+        return reason;
     }
 
     Mode mode() {

@@ -7,6 +7,7 @@ import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.Liveness;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
+import io.cairn.server.cluster.bus.PromotionReason;
 import io.cairn.server.command.CommandException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -323,6 +324,16 @@ public final class NodeControl implements ClusterControl {
     @Override
     public boolean doMembersVote() {
         return machine.doMembersVote();
+    }
+
+    /** Returns the IDs of the members to which this primary could hand over, the best one first. */
+    public List<String> successors() {
+        return machine.successors();
+    }
+
+    /** Returns why this node is the primary. */
+    public PromotionReason promotionReason() {
+        return machine.promotionReason();
     }
 
     /**

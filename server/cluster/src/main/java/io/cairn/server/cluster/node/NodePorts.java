@@ -4,6 +4,7 @@ import io.cairn.platform.time.Clock;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.SlotData;
+import io.cairn.server.cluster.bus.Standing;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.random.RandomGenerator;
@@ -110,6 +111,9 @@ public interface NodePorts {
 
     /** Returns whether this replica is corrupt or cannot write, or is a member of a quorum and too slow to promote. */
     boolean isLastResort();
+
+    /** Returns the last known standing of a node, which may be this one. Only a standalone group reports it. */
+    Standing standing(String id);
 
     /** Durably stops acknowledging the primaries of earlier epochs. Afterwards {@link #report} shows the result. */
     void fence(Epoch epoch, Runnable fenced);

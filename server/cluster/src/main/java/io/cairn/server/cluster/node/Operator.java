@@ -5,6 +5,7 @@ import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
 import io.cairn.server.cluster.bus.OpenSlots;
+import io.cairn.server.cluster.bus.PromotionReason;
 import io.cairn.server.command.CommandException;
 import java.util.BitSet;
 import java.util.Objects;
@@ -124,7 +125,7 @@ final class Operator {
             role.lead(guard.forced(former), () -> {
                 if (myself.primary() == former) {
                     nodes.currentEpoch(nodes.currentEpoch() + 1);
-                    role.replace(former, nodes.currentEpoch());
+                    role.replace(former, nodes.currentEpoch(), PromotionReason.FORCED);
                 }
             });
         } else {

@@ -1,9 +1,6 @@
 package io.cairn.server.cluster.node;
 
-import io.cairn.replication.quorum.Eligibility;
 import io.cairn.server.cluster.NodeFlag;
-import io.cairn.server.cluster.bus.BusMessage.ShardState;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -11,9 +8,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Hands the role of a primary that is shutting down to one of the {@linkplain Electorate members} of its shard. It starts
- * a manual failover with the most advanced replica, and with the next one if that disconnects or falls silent.
+ * a manual failover with the {@linkplain SuccessorOrder best} replica, and with the next one if that disconnects or falls silent.
  *
- * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
+ * <p><i>Guarded by the node's {@link ClusterMachine}</i>, except for {@link #successors}.
  */
 final class Resignation {
     private static final Logger LOG = LoggerFactory.getLogger(Resignation.class);
@@ -21,25 +18,25 @@ final class Resignation {
     /** How long a shutdown waits for a successor. */
     static final long TIMEOUT_MILLIS = 5_000;
 
-    /** Orders replicas from the worst successor to the best. */
-    static final Comparator<KnownNode> PREFERENCE =
-            Comparator.comparing(Resignation::offersPromotion).thenComparingLong(node -> node.offset);
-
     private final KnownNodes nodes;
     private final NodePorts ports;
     private final Electorate electorate;
     private final ManualFailover manualFailover;
     private final ShardReports shard;
+    private final SuccessorOrder order;
     private CompletableFuture<Boolean> outcome = CompletableFuture.completedFuture(false);
     private long untilMillis;
+    private volatile List<String> successors = List.of();
 
     Resignation(
             KnownNodes nodes,
             NodePorts ports,
             Electorate electorate,
             ManualFailover manualFailover,
-            ShardReports shard) {
+            ShardReports shard,
+            SuccessorOrder order) {
         this.shard = shard;
+        this.order = order;
         this.nodes = nodes;
         this.ports = ports;
         this.electorate = electorate;
@@ -59,7 +56,19 @@ final class Resignation {
         return outcome;
     }
 
+    /** Returns the IDs of the members that a handover would try, in that order. Callable from any thread. */
+    List<String> successors() {
+        return successors;
+    }
+
     void tick() {
+        List<KnownNode> candidates = nodes.myself().isPrimary()
+                ? electorate.votingMembers().stream()
+                        .filter(this::isCandidate)
+                        .sorted(order.forHandover())
+                        .toList()
+                : List.of();
+        successors = candidates.stream().map(KnownNode::id).toList();
         if (outcome.isDone()) {
             return;
         }
@@ -67,8 +76,6 @@ final class Resignation {
             outcome.complete(true);
             return;
         }
-        List<KnownNode> candidates =
-                electorate.votingMembers().stream().filter(this::isCandidate).toList();
         if (candidates.isEmpty() || ports.nowMillis() > untilMillis) {
             LOG.warn("no replica has taken over from this primary before its shutdown replicas={}", candidates);
             outcome.complete(false);
@@ -76,7 +83,7 @@ final class Resignation {
                 && nodes.replicated.targets().isEmpty()) { // A slot handover must end first.
             candidates.stream()
                     .filter(node -> node.primary() == nodes.myself()) // Just after a failover, none may be yet.
-                    .max(PREFERENCE)
+                    .findFirst()
                     .ifPresent(manualFailover::offerAfterDrain);
         }
     }
@@ -89,11 +96,5 @@ final class Resignation {
                 && !node.is(NodeFlag.NO_FAILOVER)
                 && link != null
                 && link.wire() != null;
-    }
-
-    /** A replica that is corrupt, cannot write or is slow to promote makes no such offer. */
-    private static boolean offersPromotion(KnownNode node) {
-        ShardState state = node.state;
-        return state != null && state.report().eligibility() == Eligibility.ELIGIBLE;
     }
 }

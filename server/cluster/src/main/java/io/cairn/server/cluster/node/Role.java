@@ -2,6 +2,7 @@ package io.cairn.server.cluster.node;
 
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.bus.OpenSlots;
+import io.cairn.server.cluster.bus.PromotionReason;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -13,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * <p>On demotion, the cluster role changes first, so that clients are redirected before the data changes. On promotion,
  * the replication role changes first, so that the node can write as soon as it claims the slots.
  *
- * <p><i>Guarded by the node's {@link ClusterMachine}.</i>
+ * <p><i>Guarded by the node's {@link ClusterMachine}</i>, except for {@link #promotionReason}.
  */
 final class Role {
     private static final Logger LOG = LoggerFactory.getLogger(Role.class);
@@ -26,6 +27,7 @@ final class Role {
     private long changes;
     private long flushedChange; // The latest change that ends with a flush.
     private boolean isLeading;
+    private volatile PromotionReason promotionReason = PromotionReason.UNKNOWN;
 
     Role(KnownNodes nodes, NodePorts ports, Messenger messenger) {
         this.nodes = nodes;
@@ -38,6 +40,7 @@ final class Role {
         KnownNode myself = nodes.myself();
         LOG.info("this node is now a replica primary={} slots={}", primary, myself.slots.cardinality());
         changes++;
+        promotionReason = PromotionReason.UNKNOWN;
         isLeading = false;
         followedMillis = ports.nowMillis();
         nodes.ownAll(myself, null);
@@ -123,8 +126,14 @@ final class Role {
         return isLeading && flushedChange == changes;
     }
 
+    /** Returns why this node is the primary. Callable from any thread. */
+    PromotionReason promotionReason() {
+        return promotionReason;
+    }
+
     /** Becomes a primary in the cluster and takes over the slots of the former primary, if there is one. */
-    void replace(@Nullable KnownNode former, long epoch) {
+    void replace(@Nullable KnownNode former, long epoch, PromotionReason reason) {
+        promotionReason = reason;
         KnownNode myself = nodes.myself();
         myself.bePrimary();
         if (former != null) {
@@ -133,7 +142,12 @@ final class Role {
         nodes.inheritOpenSlots();
         myself.configEpoch(epoch);
         nodes.bind();
-        LOG.info("this node is now a primary epoch={} slots={} before={}", epoch, myself.slots.cardinality(), former);
+        LOG.info(
+                "this node is now a primary epoch={} slots={} before={} reason={}",
+                epoch,
+                myself.slots.cardinality(),
+                former,
+                reason.code());
         messenger.broadcastPong(nodes.others());
     }
 }

@@ -8,6 +8,7 @@ import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.bus.BusMessage.ShardState;
 import io.cairn.server.cluster.bus.Header;
 import io.cairn.server.cluster.bus.OpenSlots;
+import io.cairn.server.cluster.bus.Standing;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -30,6 +31,9 @@ final class ShardReports implements Candidacy.Transport {
 
     /** How long a replica lets the candidate that has fenced it proceed alone. */
     private static final long YIELD_MILLIS = 1_000;
+
+    /** How much of the WAL a successor may have to fetch for the sake of its ready indexes. Writes wait meanwhile. */
+    private static final long MAX_FETCH_BYTES = 64 << 20;
 
     private final KnownNodes nodes;
     private final NodePorts ports;
@@ -144,7 +148,7 @@ final class ShardReports implements Candidacy.Transport {
      * yielding to it. It still counts towards the quorum, and stands itself if nobody else does.
      */
     private Report announced(Report own) {
-        if (!ports.isLastResort() || own.eligibility() != Eligibility.ELIGIBLE) {
+        if (!isLastResort() || own.eligibility() != Eligibility.ELIGIBLE) {
             return own;
         }
         return new Report(
@@ -155,6 +159,31 @@ final class ShardReports implements Candidacy.Transport {
                 own.offset(),
                 own.mayHaveLostTail(),
                 Eligibility.NO_FAILOVER);
+    }
+
+    /**
+     * Returns whether this replica lets all others stand first. An index that is not ready is a reason only while another
+     * member is better off, because a new index would otherwise delay every election.
+     */
+    boolean isLastResort() {
+        KnownNode primary = nodes.myself().primary();
+        return ports.isLastResort()
+                || (primary != null
+                        && ports.standing(nodes.myself().id()).hasUnreadyIndex()
+                        && nodes.replicasOf(primary).stream().anyMatch(this::isReadySuccessor));
+    }
+
+    private boolean isReadySuccessor(KnownNode node) {
+        Standing standing = ports.standing(node.id());
+        ShardState state = recent(node);
+        if (state == null || !standing.isKnown() || standing.hasUnreadyIndex()) {
+            return false;
+        }
+        Report report = state.report();
+        return report.isMember()
+                && report.eligibility() == Eligibility.ELIGIBLE
+                && !report.mayHaveLostTail()
+                && own().offset() - report.offset() <= MAX_FETCH_BYTES;
     }
 
     void received(KnownNode sender, ShardState state) {

@@ -53,6 +53,7 @@ final class StepDown {
     private final Electorate electorate;
     private final ManualFailover manualFailover;
     private final ShardReports shard;
+    private final SuccessorOrder order;
     private State state = State.SERVING;
     private long enteredMillis;
     private long tickedMillis;
@@ -63,12 +64,14 @@ final class StepDown {
             NodePorts ports,
             Electorate electorate,
             ManualFailover manualFailover,
-            ShardReports shard) {
+            ShardReports shard,
+            SuccessorOrder order) {
         this.nodes = nodes;
         this.ports = ports;
         this.electorate = electorate;
         this.manualFailover = manualFailover;
         this.shard = shard;
+        this.order = order;
     }
 
     boolean isSilent() {
@@ -116,7 +119,7 @@ final class StepDown {
         if (!manualFailover.hasSuccessor() && nodes.replicated.targets().isEmpty()) {
             successors.stream()
                     .filter(replica -> !replica.isForeign())
-                    .max(Resignation.PREFERENCE)
+                    .min(order.forHandover())
                     .ifPresent(manualFailover::offer);
         }
     }

@@ -16,6 +16,8 @@ import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.SlotData;
 import io.cairn.server.cluster.Topology;
+import io.cairn.server.cluster.bus.PromotionReason;
+import io.cairn.server.cluster.bus.Standing;
 import io.cairn.server.cluster.client.GroupData;
 import io.cairn.server.cluster.client.KeyspaceSlots;
 import io.cairn.server.cluster.node.Link;
@@ -192,6 +194,16 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     /** Runs a task that does not block ten times per second, on the {@code bus} thread. */
     public void everyTick(Runnable task) {
         network.every(TICK_MILLIS, task);
+    }
+
+    /** See {@link NodeControl#successors}. */
+    public List<String> successors() {
+        return control.successors();
+    }
+
+    /** Returns why this node is the primary. */
+    public PromotionReason promotionReason() {
+        return control.promotionReason();
     }
 
     /** See {@link NodeControl#resign}. */
@@ -498,6 +510,11 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     public boolean isLastResort() {
         return replication.get().isLastResort()
                 || loops.blockedMillis() > configuration.number(ClusterDirectives.NODE_TIMEOUT);
+    }
+
+    @Override
+    public Standing standing(String id) {
+        return groupBus.latestNote(id).standing();
     }
 
     @Override

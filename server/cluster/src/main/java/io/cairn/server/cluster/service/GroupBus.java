@@ -44,6 +44,11 @@ public final class GroupBus {
         return notes.get(id);
     }
 
+    /** The latest note of any node, including this one. It is empty if the node has sent none. */
+    public MemberNote latestNote(String id) {
+        return topology.get().myself().id().equals(id) ? own : notes.getOrDefault(id, MemberNote.EMPTY);
+    }
+
     void noted(String sender, MemberNote note) {
         Topology now = topology.get();
         if (now.node(sender) != null && notes.put(sender, note) == null) {

@@ -12,6 +12,7 @@ import io.cairn.server.cluster.SlotData;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
 import io.cairn.server.cluster.bus.Header;
+import io.cairn.server.cluster.bus.Standing;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -141,6 +142,9 @@ final class SimulatedNode implements NodePorts {
 
     /** Whether no replica can connect to it, as with a wrong password or a closed client port. */
     boolean refusesReplicas;
+
+    /** What it reports in a standalone group. The other nodes see a change at once. */
+    Standing standing = Standing.UNKNOWN;
 
     /** Whether all bus messages to it are lost, while its own arrive. */
     boolean isDeaf;
@@ -634,6 +638,16 @@ final class SimulatedNode implements NodePorts {
     @Override
     public boolean isLastResort() {
         return isCorrupt || disk != Disk.GOOD;
+    }
+
+    @Override
+    public Standing standing(String id) {
+        for (SimulatedNode node : world.nodes) {
+            if (node.standing.isKnown() && node.id().equals(id)) {
+                return node.standing;
+            }
+        }
+        return Standing.UNKNOWN;
     }
 
     @Override
