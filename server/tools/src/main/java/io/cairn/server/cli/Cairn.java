@@ -6,7 +6,7 @@ import io.cairn.server.cutover.MigrateTool;
 import io.cairn.server.inspect.CheckCommand;
 import io.cairn.server.inspect.LogCommand;
 import io.cairn.server.join.CheckMembersCommand;
-import io.cairn.server.join.GroupCreateCommand;
+import io.cairn.server.join.GroupCommand;
 import io.cairn.server.join.JoinCommand;
 import io.cairn.server.launch.Secrets;
 import io.cairn.server.load.LoadTool;
@@ -95,7 +95,7 @@ public final class Cairn {
         all.add(new CommandLine(new LoadTool(console, steps)));
         all.add(new CommandLine(new MigrateTool(console)));
         all.add(RdbCommand.commands(console));
-        all.add(GroupCreateCommand.commands(console));
+        all.add(GroupCommand.commands(console));
         all.add(ClusterCommand.command(console));
         all.add(new CommandLine(new RebalanceTool(console)));
         all.add(new CommandLine(new JoinCommand(console)));

@@ -4,7 +4,6 @@ import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.join.Rounds.Pending;
 import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.Login;
-import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -292,18 +291,8 @@ final class ClusterJoin {
                 : places.stream().allMatch(survey::hasAnswered);
     }
 
-    /** Runs a subcommand of CLUSTER. A generic error means that the survey is outdated, so the round is repeated. */
+    /** Runs a subcommand of CLUSTER. */
     void change(NodeView node, String... subcommand) throws IOException {
-        String[] command = new String[subcommand.length + 1];
-        command[0] = node.info().busCommand();
-        System.arraycopy(subcommand, 0, command, 1, subcommand.length);
-        try {
-            node.address().call(login, command);
-        } catch (RefusedException e) {
-            if (!e.error().startsWith("ERR")) {
-                throw e;
-            }
-            throw new Pending(node.address() + " to accept " + command[0] + " " + subcommand[0] + ": " + e.error());
-        }
+        node.change(login, subcommand);
     }
 }

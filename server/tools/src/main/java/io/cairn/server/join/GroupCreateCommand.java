@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -41,7 +40,7 @@ import picocli.CommandLine.TypeConversionException;
             "See docs/operate/group.md."
         })
 @Examples({"cairn group create 127.0.0.1:7000 127.0.0.1:7001 127.0.0.1:7002"})
-public final class GroupCreateCommand implements Callable<Integer> {
+final class GroupCreateCommand implements Callable<Integer> {
     private final Console console;
 
     @Parameters(paramLabel = "HOST:PORT", arity = "2..*", description = "All nodes, each with its port or tls-port")
@@ -56,20 +55,8 @@ public final class GroupCreateCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    private GroupCreateCommand(Console console) {
+    GroupCreateCommand(Console console) {
         this.console = console;
-    }
-
-    /** The parent of the subcommand. */
-    @Command(
-            name = "group",
-            description = "Sets up a standalone group, which fails over without Sentinel or cluster clients.")
-    @Examples({"cairn group create 127.0.0.1:7000 127.0.0.1:7001 127.0.0.1:7002"})
-    private static final class Parent {}
-
-    /** {@code cairn group} with its subcommand. */
-    public static CommandLine commands(Console console) {
-        return new CommandLine(new Parent()).addSubcommand(new GroupCreateCommand(console));
     }
 
     @Override

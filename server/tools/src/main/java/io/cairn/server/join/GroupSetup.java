@@ -2,6 +2,7 @@ package io.cairn.server.join;
 
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Login;
+import io.cairn.server.tool.LossTolerance;
 import io.cairn.server.tool.ServerAddress;
 import java.io.IOException;
 import java.util.List;
@@ -75,9 +76,21 @@ public final class GroupSetup {
             }
             CreateCommand.requireMemberElections(all);
             all.forEach(node -> console.line("%s %s", node.hasSlots() ? "primary" : "replica", node.address()));
+            all.stream().filter(NodeView::hasSlots).forEach(primary -> warnAboutTolerance(primary, all));
         });
         if (layout.nodes().size() < MIN_VOTERS) {
             console.say("warning: a group fails over by itself only with three nodes");
+        }
+    }
+
+    private void warnAboutTolerance(NodeView primary, List<NodeView> all) {
+        long members = all.stream()
+                .filter(node -> node.hasSlots() || node.info().number("slave_priority") > 0)
+                .count();
+        long acks = primary.info().number("quorum_acks");
+        String warning = new LossTolerance(members, acks).warning();
+        if (acks > 0 && warning != null) {
+            console.say("warning: " + warning);
         }
     }
 

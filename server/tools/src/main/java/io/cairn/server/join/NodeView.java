@@ -46,6 +46,21 @@ record NodeView(Address address, ListedNode myself, List<ListedNode> known, Info
         }
     }
 
+    /** Runs a subcommand of CLUSTER or GROUP. A generic error means that this view is outdated, so the round is repeated. */
+    void change(Login login, String... subcommand) throws IOException {
+        String[] command = new String[subcommand.length + 1];
+        command[0] = info.busCommand();
+        System.arraycopy(subcommand, 0, command, 1, subcommand.length);
+        try {
+            address.call(login, command);
+        } catch (RefusedException e) {
+            if (!e.error().startsWith("ERR")) {
+                throw e;
+            }
+            throw new Rounds.Pending(address + " to accept " + command[0] + " " + subcommand[0] + ": " + e.error());
+        }
+    }
+
     /** Whether this is a node of a standalone group. */
     boolean isGroup() {
         return info.has("group_enabled");

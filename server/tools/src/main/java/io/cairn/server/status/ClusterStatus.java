@@ -10,7 +10,10 @@ import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -25,8 +28,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param health that of the worst node; a node that is down makes it critical
  * @param nodes ordered by slots, each primary followed by its replicas
+ * @param group null unless the nodes are a standalone group
  */
-record ClusterStatus(HealthLevel health, String clusterState, long slotsOk, List<Member> nodes) {
+record ClusterStatus(
+        HealthLevel health,
+        String clusterState,
+        long slotsOk,
+        List<Member> nodes,
+        @Nullable GroupStatus group) {
     /** Nodes are queried concurrently, so that the timeouts of unresponsive ones do not add up. */
     private static final int MAX_THREADS = 64;
 
@@ -74,10 +83,28 @@ record ClusterStatus(HealthLevel health, String clusterState, long slotsOk, List
                     worst == HealthLevel.DOWN || !state.equals("ok") ? HealthLevel.CRITICAL : worst,
                     state,
                     info.number("cluster_slots_ok"),
-                    members);
+                    members,
+                    own.groupEnabled() ? group(members) : null);
         } finally {
             threads.shutdownNow();
         }
+    }
+
+    private static GroupStatus group(List<Member> members) {
+        NodeStatus primary = null;
+        Map<String, String> addresses = new HashMap<>();
+        Map<String, GroupReport> answers = new LinkedHashMap<>();
+        for (Member member : members) {
+            addresses.put(member.id(), member.address());
+            NodeStatus status = member.status();
+            if (status != null && status.group() != null) {
+                answers.put(member.address(), status.group());
+                if (member.slotCount() > 0 && status.role().equals("primary")) {
+                    primary = status;
+                }
+            }
+        }
+        return GroupStatus.of(primary, addresses, answers);
     }
 
     private static List<ListedNode> ordered(List<ListedNode> nodes) {
@@ -99,8 +126,10 @@ record ClusterStatus(HealthLevel health, String clusterState, long slotsOk, List
     }
 
     private static Member query(ServerAddress server, ListedNode node, String command) {
-        String remedy =
-                "If the node is gone for good, run " + command + " FORGET " + node.id() + " on all other nodes.";
+        String remedy = "If the node is gone for good, "
+                + (command.equals("GROUP")
+                        ? "add a new one with cairn group create, and run cairn group remove " + node.id() + "."
+                        : "run CLUSTER FORGET " + node.id() + " on all other nodes.");
         if (!node.hasAddress()) {
             return down(node, "The cluster does not know the address of this node.", remedy);
         }

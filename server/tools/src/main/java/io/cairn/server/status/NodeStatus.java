@@ -37,7 +37,8 @@ record NodeStatus(
         @Nullable Quorum quorum,
         @Nullable Wal wal,
         @Nullable Backups backups,
-        List<SearchIndex> indexes) {
+        List<SearchIndex> indexes,
+        @Nullable GroupReport group) {
 
     /** The state is {@code up}, {@code down} or {@code full_resync}. */
     record Link(
@@ -153,7 +154,8 @@ record NodeStatus(
                 info.has("quorum_state") ? quorum(info) : null,
                 info.number("wal_enabled") == 1 ? wal(info) : null,
                 info.has("backup_last_time") ? backups(info) : null,
-                indexes(info));
+                indexes(info),
+                info.has("group_enabled") ? GroupReport.of(info) : null);
     }
 
     private static List<SearchIndex> indexes(InfoFields info) {

@@ -27,6 +27,7 @@ import picocli.CommandLine.Spec;
             "Shows the health of a server or a cluster.",
             "For a server it shows the role, the replicas and their lag, WAL retention, backups, and each current"
                     + " problem with its remedy. For a node of a cluster or a standalone group it shows all nodes in one table."
+                    + " For a group it adds the tolerated losses, the successors and the last role changes."
         },
         footer = {
             "",
@@ -82,7 +83,7 @@ public final class StatusCommand implements Callable<Integer> {
                 return report(node, node.health(), () -> StatusText.print(node, console));
             }
             ClusterStatus cluster = ClusterStatus.query(server, session, node);
-            return report(cluster, cluster.health(), () -> StatusText.print(cluster, node.groupEnabled(), console));
+            return report(cluster, cluster.health(), () -> StatusText.print(cluster, console));
         }
     }
 

@@ -69,7 +69,8 @@ final class StatusText {
         print(node.problems(), "", console);
     }
 
-    static void print(ClusterStatus cluster, boolean isGroup, Console console) {
+    static void print(ClusterStatus cluster, Console console) {
+        boolean isGroup = cluster.group() != null;
         if (isGroup) {
             console.line(
                     "Health %s, standalone group, %s",
@@ -106,7 +107,49 @@ final class StatusText {
                     node == null || node.backups() == null ? NONE : backupAge(node.backups()));
         }
         table.print(console);
+        if (cluster.group() != null) {
+            print(cluster.group(), console);
+        }
         cluster.nodes().forEach(member -> print(member.problems(), " on " + member.address(), console));
+    }
+
+    static void print(GroupStatus group, Console console) {
+        Table table = new Table();
+        table.add("Tolerates", group.tolerance() == null ? "unknown without a primary" : tolerance(group.tolerance()));
+        if (!group.successors().isEmpty()) {
+            table.add("Successors", String.join(", ", group.successors()));
+        }
+        for (int i = 0; i < group.roleChanges().size(); i++) {
+            GroupReport.RoleChange change = group.roleChanges().get(i);
+            table.add(
+                    i == 0 ? "Role changes" : "",
+                    change.time() + " from " + change.from() + " to " + change.to() + ": " + reason(change.reason()));
+        }
+        console.line("");
+        table.print(console);
+        for (String warning : group.warnings()) {
+            console.line("");
+            console.line("warning: %s", warning);
+        }
+    }
+
+    private static String tolerance(GroupStatus.Tolerance tolerance) {
+        return (tolerance.lossesNow() == 0 ? "no loss" : "the loss of " + count(tolerance.lossesNow(), "member"))
+                + " (" + tolerance.healthyMembers() + " of " + count(tolerance.members(), "member")
+                + " healthy, min-replicas-to-ack " + tolerance.requiredAcks() + ")";
+    }
+
+    private static String reason(String code) {
+        return switch (code) {
+            case "handover" -> "an operator asked for a handover";
+            case "forced" -> "an operator forced the promotion";
+            case "primary_shutdown" -> "the primary was shut down";
+            case "primary_fault" -> "the primary could not commit writes";
+            case "primary_unreachable" -> "the primary was unreachable";
+            case "primary_unfollowable" -> "the replicas could not follow the primary";
+            case "unknown" -> "the successor has reported no reason";
+            default -> code;
+        };
     }
 
     private static void print(List<Problem> problems, String where, Console console) {
