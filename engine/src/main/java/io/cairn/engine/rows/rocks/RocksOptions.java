@@ -180,6 +180,7 @@ public record RocksOptions(
                 Math.min(maxRowCacheBytes(), budget.poolBytes()),
                 new MemoryPool(budget.poolBytes()),
                 budget.memtableBytes(),
+                // With two background jobs, sustained overwrites lose almost a third of their rate.
                 Math.max(3, processors),
                 0,
                 BLOCK_BYTES,

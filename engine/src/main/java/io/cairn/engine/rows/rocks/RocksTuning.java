@@ -67,7 +67,9 @@ public final class RocksTuning implements AutoCloseable {
     /** The size of the files that compactions write, unless {@link RocksWriter#fitFileSize} lowers it. */
     static final long FILE_BYTES = 64 << 20;
 
+    /** Every read checks these files, and more of them make writes no faster. */
     private static final int LEVEL_0_FILES = 12;
+
     private static final int LEVEL_0_MAX_FILES = 96;
     private static final int LEVEL_0_MEMTABLES = 6;
 
@@ -167,6 +169,7 @@ public final class RocksTuning implements AutoCloseable {
         }
     }
 
+    /** An LRU cache, because HyperClockCache keeps filters for only one more sweep than data blocks. */
     private static Cache blockCache(long bytes) {
         long shards = Long.highestOneBit(Math.max(1, Math.min(MAX_SHARDS, bytes / MIN_SHARD_BYTES)));
         return new LRUCache(bytes, Long.numberOfTrailingZeros(shards), false, PROTECTED_CACHE_SHARE);
