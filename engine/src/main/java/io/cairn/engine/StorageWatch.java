@@ -4,10 +4,11 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.ReadPool;
-import io.cairn.engine.rows.RowStore;
 import io.cairn.platform.files.DiskCalls;
+import io.cairn.platform.threads.WorkWatch;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.SyncPolicy;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
@@ -16,7 +17,8 @@ import java.util.function.Predicate;
  *
  * <p>It watches the appends to the WAL, its syncs, the syncs of state files, the flushes that writers wait for, the reads of
  * the row store, and the refusal of writes. Work that never reaches the storage does not count, so neither does a wait for
- * a script, a pause, a replica or eviction. Calls that are slow but return show in {@link #latencyMillis} instead.
+ * a script, a pause, a replica, eviction or the write rate limit. A large append or flush makes progress with each part
+ * that it writes. Calls that are slow but return show in {@link #latencyMillis} instead.
  *
  * <p>Each call samples counters, and neither touches the disk nor takes a lock that is held during I/O. A fault is measured
  * from the first call that sees it. The engine must have its data.
@@ -50,6 +52,7 @@ public final class StorageWatch {
     private final DiskCalls calls;
     private final BooleanSupplier hasSpaceAsPrimary;
     private final Predicate<CommitLog> isSyncing;
+    private final WorkWatch flushWork;
     private final Progress appends = new Progress();
     private final Progress syncs = new Progress();
     private final Progress flushes = new Progress();
@@ -62,6 +65,7 @@ public final class StorageWatch {
         this.calls = calls;
         this.hasSpaceAsPrimary = hasSpaceAsPrimary;
         this.isSyncing = isSyncing;
+        this.flushWork = new WorkWatch(() -> context.awaitedBy(awaitedFlusher(context.keyspace())));
     }
 
     /** Returns the measurements of the writes and syncs in the data directory. */
@@ -95,16 +99,26 @@ public final class StorageWatch {
         return faultMillis(0) <= toleranceMillis && context.writeError() == null && hasSpaceAsPrimary.getAsBoolean();
     }
 
+    private static List<Thread> awaitedFlusher(Keyspace keyspace) {
+        Thread flusher = keyspace.store() instanceof DiskStore disk ? disk.awaitedFlusher() : null;
+        return flusher == null ? List.of() : List.of(flusher);
+    }
+
+    /** The flush of a very large write sorts its rows for a long time before it writes any. */
+    private long flushMillis(Keyspace keyspace, long now) {
+        boolean isPending = !flushWork.isWorking() && !awaitedFlusher(keyspace).isEmpty();
+        long steps = isPending ? context.changeCount() + keyspace.diskStore().flushSteps() : 0;
+        return flushes.stalledMillis(isPending, steps, now);
+    }
+
     private synchronized long faultMillis(long backgroundSyncMillis) {
         long now = context.clock().monotonicMillis();
         Keyspace keyspace = context.keyspace();
         boolean refuses = context.writeError() != null && !keyspace.status().isFrozen(); // a repair makes progress
-        RowStore store = keyspace.store();
-        long flushSteps = store instanceof DiskStore disk ? disk.flushSteps() : 0;
-        long longest = Math.max(
-                admissions.stalledMillis(refuses, 0, now),
-                flushes.stalledMillis(store.isBehind(), context.changeCount() + flushSteps, now));
-        longest = Math.max(longest, appends.stalledMillis(keyspace.appender().hasPendingAppend(), keyspace.end(), now));
+        long longest = Math.max(admissions.stalledMillis(refuses, 0, now), flushMillis(keyspace, now));
+        // An append that keeps failing may write a part of its record each time.
+        long appended = keyspace.end() + (keyspace.appender().hasFailedAppend() ? 0 : calls.writes());
+        longest = Math.max(longest, appends.stalledMillis(keyspace.appender().hasPendingAppend(), appended, now));
         ReadPool pool = keyspace.readPool();
         longest = Math.max(longest, pool == null ? 0 : pool.reads().faults().millis());
         long synced = calls.syncs();

@@ -1,5 +1,6 @@
 package io.cairn.engine;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -9,17 +10,28 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.rows.DiskReads;
+import io.cairn.engine.rows.DiskStore;
+import io.cairn.engine.rows.Family;
 import io.cairn.platform.Platform;
+import io.cairn.platform.files.FsDirectory;
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.OpenFile;
 import io.cairn.platform.threads.Threads;
+import io.cairn.testing.peer.Await;
 import io.cairn.wal.Subscription;
 import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -67,6 +79,57 @@ class StorageWatchTest {
         blocks.close();
         assertEquals(List.of(MINUTE, MINUTE), seen);
         assertEquals(0, faultAfter(MINUTE));
+    }
+
+    @Test
+    void anAppendMakesProgressWithEachWrite() throws IOException {
+        List<Long> seen = new ArrayList<>();
+        try (OpenFile file =
+                FsDirectory.open(engine.options().directory().resolve("parts")).create("record")) {
+            Subscription writes = Wal.require(engine.wal()).onAppend(() -> {
+                faultAfter(MINUTE);
+                assertDoesNotThrow(() -> file.write(ByteBuffer.allocate(1), 0));
+                seen.add(watch.faultMillis());
+            });
+            beginWrite().commit();
+            writes.close();
+        }
+        assertEquals(List.of(0L), seen);
+    }
+
+    @Test
+    void aFlushForWhichWritersWaitMakesProgressWhileItComputesOrWrites() throws IOException {
+        DiskStore store = engine.keyspace().diskStore();
+        CompletableFuture<Boolean> begun = new CompletableFuture<>();
+        CompletableFuture<Boolean> computes = new CompletableFuture<>();
+        AtomicBoolean ends = new AtomicBoolean();
+        DiskReads.injectFaults(mode -> {
+            if (Thread.currentThread().getName().equals("rows-flush")) {
+                engine.keyspace().readPool().reads().endBatch(); // The delay must not count as that of a read.
+                begun.complete(true);
+                computes.join();
+                while (!ends.get()) {
+                    Thread.onSpinWait();
+                }
+            }
+        });
+        try {
+            for (int i = 0; store.awaitedFlusher() == null || !begun.isDone(); i++) {
+                Await.await("a flush or free space", () -> store.awaitedFlusher() == null || begun.isDone());
+                byte[] row = new byte[1 << 20];
+                new Random(i).nextBytes(row);
+                engine.keyspace().maintain(rows -> rows.put(Family.ROWS, Arrays.copyOf(row, 16), row));
+            }
+            Await.await("a flush that waits is stalled", () -> faultAfter(MINUTE) >= MINUTE);
+            computes.complete(true);
+            Await.await("a flush that computes is not", () -> faultAfter(MINUTE) == 0);
+        } finally {
+            computes.complete(true);
+            ends.set(true);
+            DiskReads.injectFaults(null);
+        }
+        engine.keyspace().flush();
+        assertTrue(store.flushSteps() > 1 << 20, "the bytes of long rows count as steps");
     }
 
     @Test

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link RowStore} whose rows are in files and survive a restart. It adds flushes, compactions and integrity checks.
@@ -35,6 +36,10 @@ public interface DiskStore extends RowStore {
 
     /** Waits until the row cache has all batches that have been written. */
     void awaitRowCache();
+
+    /** Returns the flushing thread if writers wait for a flush. It is null if they wait only for the write rate limit. */
+    @Nullable
+    Thread awaitedFlusher();
 
     /** A counter that grows whenever a flush advances, even if writers still have to wait. */
     long flushSteps();

@@ -2,6 +2,7 @@ package io.cairn.server;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.state.StepObserver;
+import io.cairn.platform.threads.WorkWatch;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterStart;
@@ -69,10 +70,12 @@ public final class Server implements AutoCloseable {
 
     /** The scheduler and the network are created later, but before the watch is first asked. */
     private LoopWatch loopWatch() {
+        WorkWatch work = new WorkWatch(() -> engine.context().awaitedBy(requests.network.silentThreads()));
         return new LoopWatch(
                 engine.clock()::monotonicMillis,
                 () -> requests.network.silentMillis(),
                 () -> requests.scheduler.runsExclusiveCommand(),
+                work::isWorking,
                 engine.storageWatch().calls()::slowMillis);
     }
 

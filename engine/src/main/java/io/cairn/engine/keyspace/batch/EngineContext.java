@@ -17,6 +17,7 @@ import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.platform.threads.TaskScheduler;
 import io.cairn.platform.time.Clock;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -421,6 +423,21 @@ public final class EngineContext {
     /** Returns the thread that keeps all other batches from beginning, or null. */
     public @Nullable Thread exclusiveThread() {
         return keyspaceLock.exclusiveThread();
+    }
+
+    /**
+     * Returns the threads on whose progress some stalled threads depend, for a {@link io.cairn.platform.threads.WorkWatch}.
+     * During a long commit that is only the committing thread, because the readers of its keys spin while they wait.
+     */
+    public List<Thread> awaitedBy(List<Thread> stalled) {
+        if (stalled.isEmpty()) {
+            return stalled;
+        }
+        List<Thread> committing = publications.lasting();
+        return committing.isEmpty()
+                ? Stream.concat(stalled.stream(), Stream.ofNullable(exclusiveThread()))
+                        .toList()
+                : committing;
     }
 
     int newOwner(boolean mayWaitForDisk) {

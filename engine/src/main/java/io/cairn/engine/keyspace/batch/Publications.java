@@ -2,6 +2,8 @@ package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.keyspace.lock.KeyspaceLock;
 import io.cairn.engine.keyspace.lock.Stripes;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
@@ -13,12 +15,19 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
  * <p><i>Thread-safe</i>, if only a batch's own thread begins and ends its publication.
  */
 final class Publications {
+    private static final int BEGUN = 1;
+    private static final int SEEN = 2; // by lasting()
+
     private final AtomicInteger count = new AtomicInteger();
     private final AtomicIntegerArray byOwner = new AtomicIntegerArray(KeyspaceLock.OWNERS_MAX + 1);
+    private final Thread[] threads = new Thread[KeyspaceLock.OWNERS_MAX + 1]; // written before the mark
 
     /** Marks a batch, before any of its rows is written. */
     void begin(int owner) {
-        byOwner.setRelease(owner, 1);
+        if (threads[owner] != Thread.currentThread()) { // rarely, so that the owners share no written memory
+            threads[owner] = Thread.currentThread();
+        }
+        byOwner.setRelease(owner, BEGUN);
         count.incrementAndGet();
     }
 
@@ -40,6 +49,17 @@ final class Publications {
         while (owner != reader && has(owner) && stripes.owner(stripe) == owner) {
             Thread.yield();
         }
+    }
+
+    /** Returns the threads of the publications that were already in progress at the previous call. */
+    List<Thread> lasting() {
+        List<Thread> found = new ArrayList<>();
+        for (int owner = 0; owner < threads.length; owner++) {
+            if (byOwner.compareAndExchange(owner, BEGUN, SEEN) == SEEN) {
+                found.add(threads[owner]);
+            }
+        }
+        return found;
     }
 
     private boolean has(int owner) {

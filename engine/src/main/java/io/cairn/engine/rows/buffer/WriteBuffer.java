@@ -378,6 +378,14 @@ public final class WriteBuffer {
         return throttle.isBehind() && canCatchUp();
     }
 
+    /**
+     * Returns the flushing thread if writers wait for a flush, and otherwise null. If another thread is flushing instead,
+     * the returned one is about to wait for its lock.
+     */
+    public @Nullable Thread awaitedFlusher() {
+        return throttle.isFull() && canCatchUp() ? flusher : null;
+    }
+
     /** A counter that grows whenever a flush advances. */
     public long flushSteps() {
         return throttle.flushSteps();

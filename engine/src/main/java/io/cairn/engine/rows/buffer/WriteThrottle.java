@@ -41,6 +41,11 @@ final class WriteThrottle {
         return isFull || (isLimited && Stopwatch.nanos() - notBeforeNanos < 0);
     }
 
+    /** Whether writers wait for a flush, rather than for the rate limit. */
+    boolean isFull() {
+        return isFull;
+    }
+
     boolean isNearlyBehind() {
         return isNearlyFull || isBehind();
     }

@@ -362,8 +362,13 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
+    public @Nullable Thread awaitedFlusher() {
+        return buffer.awaitedFlusher();
+    }
+
+    @Override
     public long flushSteps() {
-        return buffer.flushSteps();
+        return buffer.flushSteps() + files.steps();
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.buffer.FlushThreads;
 import io.cairn.engine.rows.buffer.Memtable;
@@ -33,6 +34,7 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileWriter;
+import org.rocksdb.TickerType;
 import org.rocksdb.WriteBatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,6 +93,7 @@ public final class SstIngester {
     private final FlushPacer pacer;
     private long nextValueFileNanos = Stopwatch.nanos(); // used by one flush at a time
     private final AtomicLong numbers = new AtomicLong();
+    private final AtomicLong writtenParts = new AtomicLong();
     private final AtomicLong writtenBytes = new AtomicLong();
 
     /** The buffers of each part of a flush but the first, which has those of the flushing thread. */
@@ -161,6 +164,20 @@ public final class SstIngester {
     /** The total size of all files written so far. */
     public long writtenBytes() {
         return writtenBytes.get();
+    }
+
+    /** A counter that grows with each part of a file, and with each long row that RocksDB writes. It does not block. */
+    public long steps() {
+        long[] blobBytes = {0};
+        try {
+            database.work(
+                    "read its statistics",
+                    db -> blobBytes[0] =
+                            database.tuning().statistics().getTickerCount(TickerType.BLOB_DB_BLOB_FILE_BYTES_WRITTEN));
+        } catch (StorageException e) {
+            LOG.debug("the store has been closed, so no flush is in progress", e);
+        }
+        return writtenParts.get() + blobBytes[0];
     }
 
     /** Lifts the rate limit, also for the flush in progress, until {@link #resumePacing}. */
@@ -464,6 +481,7 @@ public final class SstIngester {
                 if (++newRows >= rowsPerReport || newBytes >= PACED_BYTES) {
                     long fileBytes = out.bytes();
                     output.done.written(newRows, fileBytes - countedBytes);
+                    writtenParts.incrementAndGet();
                     countedBytes = fileBytes;
                     newRows = 0;
                     newBytes = 0;

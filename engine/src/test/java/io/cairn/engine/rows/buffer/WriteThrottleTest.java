@@ -50,6 +50,7 @@ class WriteThrottleTest {
         pace.limit(1000);
         pace.added(500);
         assertTrue(pace.stalledMicros() >= 490_000 && pace.stalledMicros() <= 500_000);
+        assertFalse(pace.isFull(), "no flush is due, so none can be stalled");
         pace.limit(0);
         assertFalse(pace.isBehind());
     }

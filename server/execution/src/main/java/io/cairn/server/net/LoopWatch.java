@@ -10,6 +10,9 @@ import java.util.function.LongSupplier;
  * calls once they have returned, and that in which the caller did not run either. It must be called about ten times per
  * second.
  *
+ * <p>The time in which the loop works, or waits for work such as a large commit, is subtracted. It does not reset the
+ * measure, so that occasional work cannot hide a loop that hangs.
+ *
  * <p><i>Thread-safe.</i>
  */
 public final class LoopWatch {
@@ -22,6 +25,7 @@ public final class LoopWatch {
     private final LongSupplier clock;
     private final LongSupplier silentMillis;
     private final BooleanSupplier runsExclusiveCommand;
+    private final BooleanSupplier isWorking;
     private final LongSupplier slowCallMillis;
     private long sampledMillis;
     private long sampledSlowMillis;
@@ -30,16 +34,19 @@ public final class LoopWatch {
     /**
      * @param clock supplies the monotonic time in milliseconds
      * @param silentMillis supplies {@link Network#silentMillis}
+     * @param isWorking whether the threads on which the silent loops depend are using CPU time
      * @param slowCallMillis supplies the total duration of the slow disk calls that have returned
      */
     public LoopWatch(
             LongSupplier clock,
             LongSupplier silentMillis,
             BooleanSupplier runsExclusiveCommand,
+            BooleanSupplier isWorking,
             LongSupplier slowCallMillis) {
         this.clock = clock;
         this.silentMillis = silentMillis;
         this.runsExclusiveCommand = runsExclusiveCommand;
+        this.isWorking = isWorking;
         this.slowCallMillis = slowCallMillis;
     }
 
@@ -52,7 +59,8 @@ public final class LoopWatch {
     public synchronized long blockedMillis() {
         long now = clock.getAsLong();
         long slow = slowCallMillis.getAsLong();
-        long step = Math.min(now - sampledMillis, MAX_STEP_MILLIS) - (slow - sampledSlowMillis);
+        long elapsed = Math.min(now - sampledMillis, MAX_STEP_MILLIS);
+        long step = (isWorking.getAsBoolean() ? -elapsed : elapsed) - (slow - sampledSlowMillis);
         sampledMillis = now;
         sampledSlowMillis = slow;
         blockedMillis = runsExclusiveCommand.getAsBoolean()

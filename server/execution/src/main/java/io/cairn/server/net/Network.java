@@ -32,7 +32,9 @@ import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -79,6 +81,7 @@ public final class Network implements AutoCloseable {
     private final ReplicaReserve reserve = new ReplicaReserve();
     private final IdentityHashMap<EventLoop, Handshakes> handshakes = new IdentityHashMap<>();
     private final AtomicLongArray heardNanos; // last tick of each event loop
+    private final Map<Integer, Thread> loopThreads = new ConcurrentHashMap<>(); // by index
     private volatile boolean accepts;
     private volatile @Nullable PrimaryRoute route;
 
@@ -101,6 +104,7 @@ public final class Network implements AutoCloseable {
             loops.put(eventLoop, loop);
             handshakes.put(eventLoop, arriving);
             heardNanos.set(index, Stopwatch.nanos());
+            eventLoop.execute(() -> loopThreads.put(index, Thread.currentThread()));
             services.counters()
                     .activity
                     .repeat(
@@ -146,10 +150,22 @@ public final class Network implements AutoCloseable {
     public long silentMillis() {
         long longest = 0;
         for (int i = 0; i < heardNanos.length(); i++) {
-            longest = Math.max(longest, Stopwatch.nanos() - heardNanos.get(i));
+            longest = Math.max(longest, silentMillis(i));
         }
+        return longest;
+    }
+
+    /** The threads of the event loops that have missed a tick. */
+    public List<Thread> silentThreads() {
+        return loopThreads.entrySet().stream()
+                .filter(loop -> silentMillis(loop.getKey()) > Activity.TICK_MILLIS * 3 / 2)
+                .map(Map.Entry::getValue)
+                .toList();
+    }
+
+    private long silentMillis(int index) {
         long usual = services.counters().activity.periodMillis() - Activity.TICK_MILLIS;
-        return Math.max(0, TimeUnit.NANOSECONDS.toMillis(longest) - usual);
+        return TimeUnit.NANOSECONDS.toMillis(Stopwatch.nanos() - heardNanos.get(index)) - usual;
     }
 
     /** Starts accepting connections, including those in the backlog. */

@@ -10,9 +10,10 @@ class LoopWatchTest {
     private long nowMillis;
     private long silentMillis;
     private long slowCallMillis;
+    private boolean isWorking;
     private boolean runsExclusiveCommand;
-    private final LoopWatch watch =
-            new LoopWatch(() -> nowMillis, () -> silentMillis, () -> runsExclusiveCommand, () -> slowCallMillis);
+    private final LoopWatch watch = new LoopWatch(
+            () -> nowMillis, () -> silentMillis, () -> runsExclusiveCommand, () -> isWorking, () -> slowCallMillis);
 
     /** Lets time pass while a loop is silent, and returns the last result. */
     private long block(long millis) {
@@ -40,6 +41,26 @@ class LoopWatchTest {
         assertEquals(0, block(60_000));
         runsExclusiveCommand = false;
         assertEquals(100, block(100));
+    }
+
+    @Test
+    void workDoesNotCountButAHangAfterItDoes() {
+        block(300);
+        isWorking = true;
+        assertEquals(0, block(30_000));
+        assertFalse(watch.areResponsive(), "replicas must know that the primary is waiting");
+        isWorking = false;
+        assertEquals(2_000, block(2_000));
+    }
+
+    @Test
+    void occasionalWorkHidesNoHang() {
+        for (int second = 1; second <= 5; second++) {
+            isWorking = false;
+            block(800);
+            isWorking = true;
+            assertEquals(second * 600L, block(200));
+        }
     }
 
     @Test

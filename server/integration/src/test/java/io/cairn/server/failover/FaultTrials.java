@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.cairn.server.failover.FaultDraw.Moment;
+import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Client;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.Fault;
@@ -40,6 +41,8 @@ import org.slf4j.LoggerFactory;
  * writes. A fault begins when all members are healthy. It lasts for three node timeouts, and with N above 0 until writes
  * are acknowledged after that. Whether it causes a failover is reported, but not asserted.
  *
+ * <p>In the full tier and in timed runs, {@link HeavyWork} is drawn between the faults. It must change no role.
+ *
  * <p>This class does not know how the members were joined. They need {@link #DIRECTIVES}, a faulty disk and {@link Links}.
  * {@code docs/design/testing.md} describes the properties {@code cairn.faults.*}.
  */
@@ -61,6 +64,8 @@ final class FaultTrials implements AutoCloseable {
     private static final long MINUTES = Long.getLong("cairn.faults.minutes", 0);
     private static final long LIMIT_SECONDS = Long.getLong("cairn.faults.limit", Await.PATIENCE_MILLIS / 1000);
     private static final String CHOSEN = System.getProperty("cairn.faults", "");
+    private static final boolean HAS_HEAVY_WORK = CHOSEN.isEmpty() && (Tier.isFull() || MINUTES > 0);
+    private static final int FAULTS_PER_HEAVY_WORK = 6;
     private static final long FAULT_MILLIS = 3L * TIMEOUT_MILLIS;
 
     /** Allows for a stalled machine, but not for a recovery that needs the minute of {@code repl-timeout}. */
@@ -101,15 +106,55 @@ final class FaultTrials implements AutoCloseable {
     /** Returns the program under test, which is this build unless a jar is given. */
     static Program program() {
         String jar = System.getProperty("cairn.faults.jar", "");
-        return jar.isEmpty() ? Program.CAIRN : Program.jar(Path.of(jar));
+        Program program = jar.isEmpty() ? Program.CAIRN : Program.jar(Path.of(jar));
+        return HAS_HEAVY_WORK ? program.withOptions(HeavyWork.HEAP) : program;
     }
 
     /** Requires that writes resume during each fault, and that none that was acknowledged is lost. */
     void requireWritesToResume(int count) throws IOException, InterruptedException {
         for (Draws draws = new Draws(count, draw -> draw); draws.hasNext(); ) {
+            if (HAS_HEAVY_WORK && random.nextInt(FAULTS_PER_HEAVY_WORK) == 0) {
+                requireSameRolesDuring(HeavyWork.values()[random.nextInt(HeavyWork.values().length)]);
+            }
             resumeDuring(draws.next());
         }
         requireAllWrites();
+    }
+
+    /** Requires that the primary keeps its role and the client's connection until all replicas have applied the work. */
+    void requireSameRolesDuring(HeavyWork work) throws IOException {
+        Node primary = awaitHealthyPrimary();
+        String history = primary.field("master_replid"); // Each promotion changes it.
+        LOG.warn("starting work=\"{}\" node={}", work, primary);
+        isPatient = true;
+        writer.observe();
+        try (RespClient client = new RespClient(primary.port(), Await.PATIENCE_MILLIS)) {
+            for (List<Object> command : work.commands(TAG + "heavy", random)) {
+                await(command.get(0) + " succeeds during: " + work, () -> isExecuted(client, command));
+            }
+        }
+        long offset = Long.parseLong(primary.field("master_repl_offset"));
+        for (Node replica : members.without(primary)) {
+            await(
+                    "the replicas apply: " + work,
+                    () -> replica.isPrimary() || Long.parseLong(replica.field("slave_repl_offset")) >= offset);
+        }
+        awaitWrites(WRITES, "writes resume after: " + work);
+        isPatient = false;
+        assertEquals(primary, awaitHealthyPrimary(), "the primary has changed during: " + work);
+        assertEquals(history, primary.field("master_replid"), "a node was promoted during: " + work);
+        long millis = writer.observe().longestPauseMillis();
+        pauses.add("no fault, but heavy work", millis, false);
+        LOG.warn("survived work=\"{}\" pause_millis={}", work, millis);
+    }
+
+    /** After a long commit, a write can be refused until the replicas have connected again. */
+    private static boolean isExecuted(RespClient client, List<Object> command) throws IOException {
+        if (client.call(command.toArray()) instanceof RespClient.Failure failure) {
+            assertTrue(failure.message().contains("NOREPLICAS"), failure.message());
+            return false;
+        }
+        return true;
     }
 
     /** Requires that a lone replica that is catching up does not replace its primary, whatever fault that has. */

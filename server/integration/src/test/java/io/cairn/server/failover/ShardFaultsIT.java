@@ -52,6 +52,21 @@ class ShardFaultsIT {
 
     @Seeded(runs = 1, longRuns = 3)
     void writesResumeAndNoneIsLostInAStandaloneGroup(long seed) throws Exception {
+        createGroup(seed);
+        trials.requireWritesToResume(Tier.choose(3, 30));
+    }
+
+    @Test
+    @Tag("full")
+    void heavyWorkChangesNoRole() throws Exception {
+        createGroup(0);
+        for (HeavyWork work : HeavyWork.values()) {
+            trials.requireSameRolesDuring(work);
+        }
+        trials.requireAllWrites();
+    }
+
+    private void createGroup(long seed) throws IOException, InterruptedException {
         nodes = testbed.add(3, FaultTrials.program(), Presets.group(FaultTrials.TIMEOUT_MILLIS));
         for (Node node : nodes) {
             node.withFaultyDisk().with(FaultTrials.DIRECTIVES.toArray(String[]::new));
@@ -60,7 +75,6 @@ class ShardFaultsIT {
         StandaloneGroup.create(nodes.start());
         trials = testbed.closeLater(
                 new FaultTrials(nodes, nodes, links, replica -> replica.ask("GROUP", "FAILOVER"), seed));
-        trials.requireWritesToResume(Tier.choose(3, 30));
     }
 
     private void createShard(long seed) throws IOException, InterruptedException {

@@ -36,6 +36,7 @@ public final class DiskCalls implements AutoCloseable {
     private final CallLatency writeLatency = new CallLatency();
     private final CallLatency syncLatency = new CallLatency();
     private final AtomicInteger stateFileSyncs = new AtomicInteger();
+    private final AtomicLong writes = new AtomicLong();
     private final AtomicLong syncs = new AtomicLong();
     private final AtomicLong slowNanos = new AtomicLong();
 
@@ -84,6 +85,7 @@ public final class DiskCalls implements AutoCloseable {
 
     /** Records a write that has just returned. */
     void wrote(long begunNanos) {
+        writes.incrementAndGet();
         record(writeLatency, begunNanos, SLOW_WRITE_NANOS);
     }
 
@@ -98,6 +100,11 @@ public final class DiskCalls implements AutoCloseable {
     /** Returns whether a state file, or the directory itself, is being synced. */
     public boolean isSyncingStateFile() {
         return stateFileSyncs.get() > 0;
+    }
+
+    /** Returns the number of writes that have succeeded. A large append takes one for each megabyte. */
+    public long writes() {
+        return writes.get();
     }
 
     /** Returns the number of syncs that have succeeded. */

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Fault;
 import io.cairn.testing.nodes.Node;
@@ -21,7 +23,11 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,6 +42,9 @@ class StepDownIT {
 
     /** Long enough for each of the rules, and for the election after it. */
     private static final long WAIT_MILLIS = 3L * TIMEOUT_MILLIS;
+
+    /** A write of this size is committed by a pool thread. */
+    private static final int LARGE_MEMBERS = 10_000;
 
     @RegisterExtension
     final Testbed testbed = new Testbed();
@@ -127,6 +136,75 @@ class StepDownIT {
         TrackingWriter.awaitWrites(writers, 100);
         requireSamePrimary();
         assertEquals(epoch, epoch());
+    }
+
+    /** The writer waits for the commit lock, and the reader spins until the row cache has the key. */
+    @Test
+    void aLongCommitCausesNoFailoverAndClosesNoClient() throws IOException {
+        String epoch = epoch();
+        primary.text("CONFIG", "SET", "min-replicas-ack-timeout", Presets.NEVER_MILLIS);
+        for (Step step :
+                Tier.choose(List.of(Step.BEFORE_PUBLISH), List.of(Step.BEFORE_PUBLISH, Step.BEFORE_CACHE_UPDATE))) {
+            try (RespClient large = primary.connect();
+                    RespClient writer = primary.connect();
+                    RespClient reader = primary.connect()) {
+                beginLargeWrite(large, step, StepDownIT::compute);
+                writer.send("SET", "other", "value");
+                writer.flush();
+                assertEquals("set", reader.text("TYPE", step));
+                assertEquals((long) LARGE_MEMBERS, large.receive());
+                // The replicas may have to connect again first.
+                assertTrue(String.valueOf(writer.receive()).matches("OK|.*NOREPLICAS.*"));
+            }
+            requireSamePrimary();
+        }
+        assertEquals(epoch, epoch());
+    }
+
+    @Test
+    @Tag("full")
+    void aCommitThatHangsCausesAFailoverAlthoughItsReadersSpin() throws IOException {
+        CompletableFuture<Boolean> repaired = new CompletableFuture<>();
+        try (RespClient large = primary.connect();
+                RespClient reader = primary.connect()) {
+            beginLargeWrite(large, Step.BEFORE_CACHE_UPDATE, repaired::join);
+            reader.send("TYPE", Step.BEFORE_CACHE_UPDATE);
+            reader.flush();
+            long limitNanos = TimeUnit.SECONDS.toNanos(50); // After a minute, any loop counts as endless.
+            long cpuNanos = processCpuNanos();
+            replicas.awaitOne("a successor", Node::isPrimary);
+            assertTrue(processCpuNanos() - cpuNanos < limitNanos, "the spinning reader has counted as work");
+        } finally {
+            repaired.complete(true);
+        }
+        primary.awaitInfo("role:slave", "master_link_status:up");
+    }
+
+    private static long processCpuNanos() {
+        return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos();
+    }
+
+    /** Sends a write to the key with the name of a step, and returns when its commit is delayed at that step. */
+    private void beginLargeWrite(RespClient client, Step step, Runnable delay) throws IOException {
+        AtomicBoolean isReached = new AtomicBoolean();
+        primary.observe(reached -> {
+            if (reached == step && Thread.currentThread().getName().startsWith("disk-") && !isReached.getAndSet(true)) {
+                delay.run();
+            }
+        });
+        client.send(Stream.<Object>concat(
+                        Stream.of("SADD", step),
+                        IntStream.range(0, LARGE_MEMBERS).boxed())
+                .toArray());
+        client.flush();
+        Await.await("the commit begins", isReached::get);
+    }
+
+    private static void compute() {
+        long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(WAIT_MILLIS);
+        while (System.nanoTime() - endNanos < 0) {
+            Thread.onSpinWait();
+        }
     }
 
     /** A role change that hangs holds the same lock as the script above, but no client has asked for that. */
