@@ -372,6 +372,10 @@ public final class Directives {
             .directive(Kind.YES_NO, "linearizable-reads", "no")
             .doc(
                     "With min-replicas-to-ack, a primary answers a read only after replicas have confirmed that it is still the primary, and a replica only after READONLY.");
+    public static final Directive REPLICA_CACHE_WARMING = REPLICATION
+            .directive(Kind.YES_NO, "replica-cache-warming", "yes")
+            .doc(
+                    "Whether replicas repeat a sample of the primary's reads, so that their caches are warm after a failover. It must be enabled on both.");
     public static final Directive MIN_REPLICAS_APPLY_LAG = REPLICATION
             .directive(Kind.INTEGER, "min-replicas-max-apply-lag", "5000")
             .range(0, MAX_INT)

@@ -12,7 +12,8 @@ import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.LatencyEvents;
 
 /**
- * Records executed commands in the command statistics, the slow log, the large request and reply logs, and HOTKEYS.
+ * Records executed commands in the command statistics, the slow log, the large request and reply logs, HOTKEYS and
+ * the sample of reads.
  *
  * <p><i>Confined to the thread that runs the commands.</i>
  */
@@ -50,11 +51,23 @@ final class CommandRecorder {
         if (counters.hotKeys.isOn() && !session.isScript()) { // a script's commands are attributed to the script's keys
             HotKeysFeed.report(counters, entry, args, reply, nanos);
         }
+        if (counters.readSampler.isOn()) {
+            sample(session, entry, args, reply);
+        }
         if (counters.latencyEvents.isOn()) {
             String event = entry.is(Flag.FAST) ? LatencyEvents.FAST_COMMAND : LatencyEvents.COMMAND;
             counters.latencyEvents.add(event, nanos, counters.clock.wallMillis());
         }
         note(counters.slowLog, session, entry, args, nanos / 1000);
+    }
+
+    /** Subcommands, such as MEMORY USAGE, and clients with NO-TOUCH inspect keys that need not be hot. */
+    private void sample(Session session, CommandTable.Entry entry, byte[][] args, Reply reply) {
+        String name = entry.command().name();
+        boolean readsKeys = entry.is(Flag.READONLY) && DryRuns.accessesOnlyKeys(entry);
+        if (readsKeys && name.indexOf('|') < 0 && !session.noTouch() && !(reply instanceof Reply.Error)) {
+            counters.readSampler.add(session.db(), name, args);
+        }
     }
 
     private void note(CommandLog log, Session session, CommandTable.Entry entry, byte[][] args, long taken) {

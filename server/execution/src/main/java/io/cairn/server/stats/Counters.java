@@ -110,6 +110,8 @@ public final class Counters {
     /** The statistics for HOTKEYS. */
     public final HotKeys hotKeys = new HotKeys();
 
+    /** The reads with which replicas warm their caches. */
+    public final ReadSampler readSampler = new ReadSampler();
     /** Whether clients are active. */
     public final Activity activity = new Activity(batches);
 

@@ -46,11 +46,12 @@ final class ReplicationInfo {
         this.quorum = new QuorumInfo(engine, replication);
     }
 
-    InfoSection section(FailoverInfo survival, ReplicaChecks checks) {
+    InfoSection section(FailoverInfo survival, ReplicaChecks checks, CacheWarming warming) {
         return new InfoSection("Replication", true, fields -> {
             fields(fields);
             survival.addTo(fields);
             checks.addTo(fields);
+            fields.add("cache_warming_reads", warming.reads());
         });
     }
 

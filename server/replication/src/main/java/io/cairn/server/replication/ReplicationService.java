@@ -68,6 +68,7 @@ public final class ReplicationService implements AutoCloseable {
     private final RoleRules rules;
     private final ReplicaCatchUp lastWrites;
     private final ReplicaChecks checks;
+    private final CacheWarming warming;
     private volatile Supplier<QuorumSettings.@Nullable InCluster> cluster = () -> null;
     private volatile Supplier<Survival.Setup> setup = () -> Survival.Setup.outsideCluster(false);
     private volatile BooleanSupplier isInGroup = () -> false;
@@ -130,6 +131,7 @@ public final class ReplicationService implements AutoCloseable {
         lastWrites = new ReplicaCatchUp(
                 engine, feeds, pause, () -> 1000 * configuration.number(Directives.SHUTDOWN_TIMEOUT));
         checks = new ReplicaChecks(engine, replication);
+        warming = new CacheWarming(engine, executor, configuration, feeds, counters.readSampler);
         withPrimary(replication::expect);
     }
 
@@ -163,6 +165,7 @@ public final class ReplicationService implements AutoCloseable {
                 counters.activity, () -> replication.isActive() || failover.state() != Failover.State.NONE, () -> {
                     replication.tick();
                     failover.tick();
+                    warming.tick();
                 });
     }
 
@@ -309,7 +312,8 @@ public final class ReplicationService implements AutoCloseable {
                 .section(
                         new FailoverInfo(
                                 replication, engine.context().committed(), () -> cluster.get(), () -> setup.get()),
-                        checks);
+                        checks,
+                        warming);
     }
 
     /** Returns the replication fields of the Stats section of INFO. */
