@@ -9,6 +9,7 @@ import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.recovery.BackupCommand;
 import io.cairn.bench.recovery.FirstSecondsCommand;
 import io.cairn.bench.recovery.FullSyncCommand;
+import io.cairn.bench.recovery.HandoverCommand;
 import io.cairn.bench.recovery.PartialSyncCommand;
 import io.cairn.bench.recovery.RepairCommand;
 import io.cairn.bench.recovery.RestartCommand;
@@ -45,6 +46,7 @@ import picocli.CommandLine.Model.OptionSpec;
             SoakCommand.class,
             RestartCommand.class,
             FirstSecondsCommand.class,
+            HandoverCommand.class,
             FullSyncCommand.class,
             PartialSyncCommand.class,
             RepairCommand.class,

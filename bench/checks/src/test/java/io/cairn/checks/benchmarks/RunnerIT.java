@@ -79,6 +79,13 @@ class RunnerIT {
 
     @Test
     @Tag("full")
+    void measuresAHandoverWithAndWithoutWarming() throws Exception {
+        String printed = run("handover --ratio 0.01 --warmup 1 --seconds 1 --disk local");
+        assertTrue(printed.contains("successor with warming"), printed);
+    }
+
+    @Test
+    @Tag("full")
     void measuresFullResyncForAllServerPairs() throws Exception {
         String printed = run("fullsync --keys 2000 --rounds 1 --writers 3");
         assertTrue(printed.contains("redis -> cairn"), printed);
