@@ -10,6 +10,8 @@ shards: 1
 nodesPerShard: 3
 # The directive min-replicas-to-ack.
 minReplicasToAck: 1
+# In a group, whether CONFIG SET and ACL changes on the primary reach all pods and survive restarts: group-share-settings.
+shareSettings: false
 # How long a primary must be silent before it is replaced: cluster-node-timeout, or Sentinel's down-after-milliseconds.
 failureTimeoutMillis: 5000
 # More lines for cairn.conf. They override the chart's.

@@ -78,6 +78,9 @@ replicaof 127.0.0.1 0
 {{- else if include "cairn.hasBus" . }}
 {{- if eq .Values.mode "group" }}
 group-enabled yes
+{{- if .Values.shareSettings }}
+group-share-settings yes
+{{- end }}
 {{ if .Values.tls.secretName }}primary-tls-port{{ else }}primary-port{{ end }} {{ .Values.ports.primary }}
 {{- else }}
 cluster-enabled yes

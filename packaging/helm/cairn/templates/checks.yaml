@@ -6,6 +6,9 @@
 {{- if and (ne .Values.mode "cluster") (ne (int .Values.shards) 1) }}
 {{- fail "shards needs mode=cluster" }}
 {{- end }}
+{{- if and .Values.shareSettings (ne .Values.mode "group") }}
+{{- fail "shareSettings needs mode=group" }}
+{{- end }}
 {{- if le (int .Values.nodesPerShard) (mul 2 .Values.minReplicasToAck) }}
 {{- fail "nodesPerShard must be at least 2 * minReplicasToAck + 1" }}
 {{- end }}

@@ -26,7 +26,7 @@ final class ConfigurationPage {
                 ##
                 ## Names and values are those of redis.conf wherever Redis has the directive. Memory sizes take units:
                 ## 1k is 1000 bytes, 1kb is 1024, likewise m, mb, g, gb. CONFIG SET changes any directive not marked "at start
-                ## only"; CONFIG REWRITE keeps the changes.
+                ## only"; CONFIG REWRITE keeps the changes. For "shareable", see group-share-settings.
                 """);
         sections.forEach((name, members) -> {
             page.append("\n\n# ---- ").append(name).append('\n');
@@ -44,6 +44,9 @@ final class ConfigurationPage {
         }
         if (!directive.mutable()) {
             facts.append(" At start only.");
+        }
+        if (directive.shared()) {
+            facts.append(" Shareable.");
         }
         if (!directive.aliases().isEmpty()) {
             facts.append(" Also named ")

@@ -704,6 +704,11 @@ public final class ReplicaFeeds {
         quiet = on;
     }
 
+    /** Whether pings are suspended, which they are during a handover. */
+    public boolean isQuiet() {
+        return quiet;
+    }
+
     /** Makes a ping due for as long as the WAL ends at an offset. */
     public void requestPingAt(long offset) {
         pingAt = offset;

@@ -65,6 +65,8 @@ final class SimulatedNode {
 
     private static final int TICKS_PER_SYNC = 20;
 
+    final SimulatedDocument document = new SimulatedDocument();
+
     private final World world;
     private final TestClock clock;
     private final Random clockSteps; // separate, so that a seed causes the same other events with and without steps
@@ -159,6 +161,9 @@ final class SimulatedNode {
                 () -> QuorumSettings.DEFAULTS,
                 () -> true,
                 (host, toPort) -> {});
+        if (acks > 0) {
+            feeds.messages().share(document);
+        }
         replication.leader().require(acks);
         replication.open();
         up = true;

@@ -4,8 +4,10 @@ import io.cairn.engine.Engine;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.client.ClusterCommands;
 import io.cairn.server.cluster.client.GroupCommands;
+import io.cairn.server.cluster.group.GroupService;
 import io.cairn.server.cluster.service.ClusterService;
 import io.cairn.server.cluster.service.GroupBus;
+import io.cairn.server.cluster.settings.SettingsReplication;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.admin.CommandCommands;
 import io.cairn.server.command.admin.CommandLogCommands;
@@ -29,6 +31,7 @@ import io.cairn.server.info.ProcessInfo;
 import io.cairn.server.replay.ReplicatedCommands;
 import io.cairn.server.script.ScriptCommands;
 import io.cairn.server.session.Session;
+import io.cairn.server.settings.SettingChanges;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,6 +60,9 @@ final class CommandList {
             ClusterCommands clusterCommands,
             Predicate<Session> mayProtected,
             ShutdownSequence shutdown) {
+        GroupService member = parts.group();
+        SettingsReplication sharing = member == null ? null : member.sharing();
+        SettingChanges changes = sharing == null ? SettingChanges.LOCAL : sharing;
         List<Command> commands = new ArrayList<>(
                 ReplicatedCommands.stream(parts.broker(), parts.scripts().functions()));
         commands.addAll(new SubscriptionCommands(parts.broker()).commands());
@@ -64,7 +70,7 @@ final class CommandList {
         commands.addAll(new ScriptCommands(parts.scripts()).commands());
         commands.addAll(new ConnectionCommands(parts.users(), parts.accessLog(), this::role, parts.broker()::forget)
                 .commands());
-        commands.addAll(new AclCommands(parts.users(), parts.table(), parts.accessLog()).commands());
+        commands.addAll(new AclCommands(parts.users(), parts.table(), parts.accessLog(), changes).commands());
         commands.addAll(new ClientCommands(
                         parts.sessions(),
                         name -> parts.users().find(name) != null,
@@ -73,7 +79,7 @@ final class CommandList {
                 .commands());
         commands.addAll(new CommandCommands(parts.table()).commands());
         commands.addAll(info.commands());
-        commands.addAll(new ConfigCommands(parts.configuration(), mayProtected, batch -> {
+        commands.addAll(new ConfigCommands(parts.configuration(), changes, mayProtected, batch -> {
                     parts.counters().reset();
                     info.reset(batch);
                 })
@@ -95,7 +101,7 @@ final class CommandList {
         ClusterService cluster = parts.cluster();
         ClusterControl group =
                 cluster != null && parts.configuration().isYes(GroupDirectives.ENABLED) ? cluster.control() : null;
-        commands.add(new GroupCommands(group, parts.configuration()).command());
+        commands.add(new GroupCommands(group, parts.configuration(), sharing).command());
         commands.addAll(parts.replication().commands(() -> group != null && GroupBus.hasJoined(group.topology())));
         commands.addAll(parts.saves().commands());
         commands.addAll(parts.backups().commands());

@@ -72,6 +72,7 @@ final class ReplicationWiring {
                         replication.replication(),
                         clients.sessions,
                         clients.users,
+                        storage.sharedSettings,
                         new NetworkSettings(configuration).transport(),
                         clients.tls)
                 : null;

@@ -65,6 +65,9 @@ public final class Server implements AutoCloseable {
         services = new CommandWiring(configuration, storage, clients, roles, slots);
         shutdownSequence = new ShutdownSequence(services.parts, services.savePoints, shutdown);
         requests = new RequestWiring(clients, services, slots.clusterCommands, shutdownSequence, undo);
+        if (storage.sharedSettings != null) {
+            storage.sharedSettings.applyTo(clients.users);
+        }
         engine.context().admission().endWiring();
     }
 

@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.cluster.client.Succession;
+import io.cairn.server.cluster.settings.SharedSettings;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.functions.FunctionEngine;
 import io.cairn.server.config.Configuration;
@@ -23,6 +24,7 @@ import io.cairn.server.replay.ReplicatedCommands;
 import io.cairn.server.replication.ReplicationService;
 import io.cairn.server.stats.Counters;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The engine of a {@link Server}, and what it needs to replay commands. The engine admits no write until the other
@@ -36,12 +38,14 @@ final class StorageWiring {
     final ReplayExecutor executor;
     final DumpFile dump;
     final Engine engine;
+    final @Nullable SharedSettings sharedSettings;
     private final Configuration configuration;
     private final EngineSettings settings;
 
     /** Locks the data directory. The caller must close the engine. */
     StorageWiring(Configuration configuration, StepObserver steps, Clock clock) throws IOException {
         this.configuration = configuration;
+        sharedSettings = SharedSettings.open(configuration); // first, because it changes directives
         settings = new EngineSettings(configuration);
         executor = new ReplayExecutor(
                 new CommandTable(ReplicatedCommands.replayed(broker, FunctionEngine.TRUSTING, succession)),

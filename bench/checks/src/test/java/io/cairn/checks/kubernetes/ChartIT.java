@@ -114,7 +114,7 @@ class ChartIT {
     @Tag("full")
     void standaloneGroupLosesNoWrite() throws Exception {
         try (Release release = new Release(api, "group", directory);
-                Application writer = install(release, "mode=group")) {
+                Application writer = install(release, "mode=group,shareSettings=true")) {
             assertTrue(api.get(release.path("/api/v1", "services/cairn"))
                     .toString()
                     .contains("\"targetPort\":\"primary\""));

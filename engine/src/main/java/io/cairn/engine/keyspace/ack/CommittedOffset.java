@@ -265,13 +265,18 @@ public final class CommittedOffset {
         if (!active || !isPending(ticket)) { // a replica can confirm a record before its rows are written
             return 0;
         }
-        latest = ticket;
+        latest = Math.max(latest, ticket);
         hashes.accept(hash -> {
             if (everything < ticket && !keys.put(hash, ticket, committed)) {
                 everything = ticket;
             }
         });
         return ticket;
+    }
+
+    /** Returns the ticket of an offset that the WAL is about to reach, or 0 if nothing need wait for it. */
+    public long ticketAt(long end) {
+        return written(end, hashes -> {});
     }
 
     /** Returns the pending ticket that a read depends on, or 0. Call it after the read. */

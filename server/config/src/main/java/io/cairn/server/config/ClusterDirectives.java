@@ -24,6 +24,7 @@ public final class ClusterDirectives {
             .doc("Port of the cluster bus; 0 for the client port plus 10000.");
     public static final Directive NODE_TIMEOUT = SECTION.directive(Kind.INTEGER, "cluster-node-timeout", "15000")
             .range(1, Integer.MAX_VALUE)
+            .shared()
             .doc("Milliseconds without a reply after which a node is considered to be failing.");
     public static final Directive FULL_COVERAGE = SECTION.directive(Kind.YES_NO, "cluster-require-full-coverage", "yes")
             .doc("Whether the cluster refuses all keys while any slot is not served by a working node.");
@@ -74,6 +75,7 @@ public final class ClusterDirectives {
     public static final Directive MANUAL_FAILOVER_TIMEOUT = SECTION.directive(
                     Kind.INTEGER, "cluster-manual-failover-timeout", "5000")
             .range(1, Integer.MAX_VALUE)
+            .shared()
             .doc(
                     "Timeout in milliseconds for CLUSTER FAILOVER, during which the primary pauses writes. The handover of an atomic slot migration is aborted when writes to its slots have been paused for twice this time.");
     public static final Directive MOVE_MAX_UNSENT = SECTION.directive(

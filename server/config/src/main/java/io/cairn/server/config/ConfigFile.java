@@ -133,7 +133,12 @@ public final class ConfigFile {
             case "loadmodule", "loadmodule-ex" ->
                 into.warn("modules cannot be loaded, so only the built-in types are available: "
                         + String.join(" ", words.subList(0, Math.min(2, words.size())))); // arguments may be passwords
-            default -> directive(words);
+            default -> {
+                directive(words);
+                if (line.source().equals(ConfigReader.COMMAND_LINE)) {
+                    into.givenOnCommandLine(words.get(0));
+                }
+            }
         }
     }
 

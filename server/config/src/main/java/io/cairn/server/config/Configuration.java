@@ -49,6 +49,7 @@ public final class Configuration {
     private final List<String> warnings = new ArrayList<>();
     private final Map<String, String> renamedCommands = new LinkedHashMap<>();
     private final List<UserLine> userLines = new ArrayList<>();
+    private final Set<String> onCommandLine = new HashSet<>();
     private final boolean isEmbedded;
     private volatile Supplier<List<String>> users = List::of;
     private volatile Consumer<String> password = value -> {};
@@ -243,6 +244,19 @@ public final class Configuration {
         values.put(directive.name(), directive.parse(words, current));
         if (directive.equals(Directives.SAVE)) {
             saveAsSet();
+        }
+    }
+
+    /** Whether the command line sets the directive of this name, so that its line in the file has no effect. */
+    public boolean isOnCommandLine(String name) {
+        return onCommandLine.contains(name);
+    }
+
+    /** Records a name or an alias for {@link #isOnCommandLine}. Call it only before the server starts. */
+    void givenOnCommandLine(String name) {
+        Directive directive = find(name);
+        if (directive != null) {
+            onCommandLine.add(directive.name());
         }
     }
 

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param aliases other names of the directive
  * @param secret whether the value is shown only to clients that ask for it by name
+ * @param shared whether {@code group-share-settings} passes a change on to the other members of a group
  * @param effect how the directive behaves differently from Redis; empty if it is fully supported
  */
 public record Directive(
@@ -31,6 +32,7 @@ public record Directive(
         List<String> choices,
         boolean mutable,
         boolean secret,
+        boolean shared,
         String section,
         String doc,
         String effect) {
@@ -76,8 +78,8 @@ public record Directive(
     private static final int MAX_HOSTNAME_LENGTH = 255;
     private static final int MAX_ADDRESS_LENGTH = 45;
     private static final int MAX_PORT = 65_535;
-    private static final Pattern OWN_FILE =
-            Pattern.compile("CURRENT|LOCK|KNOWN-FILES|EVICTION|MAXDISK|PEERS|cut-off|checkpoints|(gen|temp)-.*");
+    private static final Pattern OWN_FILE = Pattern.compile(
+            "CURRENT|LOCK|KNOWN-FILES|EVICTION|MAXDISK|PEERS|group-settings|cut-off|checkpoints|(gen|temp)-.*");
     private static final Pattern DECIMAL = Pattern.compile("[+-]?(\\d{1,40}(\\.\\d*)?|\\.\\d+)([eE][+-]?\\d{1,2})?");
     private static final List<String> CLIENT_CLASSES = List.of("normal", "slave", "pubsub");
 
@@ -457,6 +459,7 @@ public record Directive(
         private long max = Long.MAX_VALUE;
         private boolean mutable = true;
         private boolean secret;
+        private boolean shared;
         private String effect = "";
 
         private Builder(Section section, Kind kind, String name, String defaultValue) {
@@ -492,6 +495,12 @@ public record Directive(
             return this;
         }
 
+        /** Only for a directive that is no secret, and whose value does not depend on the node or its machine. */
+        Builder shared() {
+            shared = true;
+            return this;
+        }
+
         Builder effect(String text) {
             effect = text;
             return this;
@@ -500,7 +509,19 @@ public record Directive(
         /** Sets the description and declares the directive. */
         Directive doc(String text) {
             Directive directive = new Directive(
-                    name, aliases, kind, defaultValue, min, max, choices, mutable, secret, section.name, text, effect);
+                    name,
+                    aliases,
+                    kind,
+                    defaultValue,
+                    min,
+                    max,
+                    choices,
+                    mutable,
+                    secret,
+                    shared,
+                    section.name,
+                    text,
+                    effect);
             section.directives.add(directive);
             return directive;
         }

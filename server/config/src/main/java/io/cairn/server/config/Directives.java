@@ -39,13 +39,16 @@ public final class Directives {
             .doc("Length of the kernel's queue of connections that have not been accepted yet.");
     public static final Directive TCP_KEEPALIVE = NETWORK.directive(Kind.INTEGER, "tcp-keepalive", "300")
             .range(0, MAX_INT)
+            .shared()
             .doc(
                     "Idle time in seconds after which TCP keepalive probes are sent to a client; 0 disables them. Applies to new connections.");
     public static final Directive TIMEOUT = NETWORK.directive(Kind.INTEGER, "timeout", "0")
             .range(0, MAX_INT)
+            .shared()
             .doc("Seconds after which an idle client is disconnected; 0 for never.");
     public static final Directive MAXCLIENTS = NETWORK.directive(Kind.INTEGER, "maxclients", "10000")
             .range(1, 4294967295L)
+            .shared()
             .doc("Maximum number of connected clients. It is lowered if the limit on open files is too low.");
     public static final Directive PROTECTED_MODE = NETWORK.directive(Kind.YES_NO, "protected-mode", "yes")
             .doc("Whether clients on other machines are rejected while the default user has no password.");
@@ -66,16 +69,19 @@ public final class Directives {
     public static final Directive QUERY_LIMIT = NETWORK.directive(
                     Kind.MEMORY, "client-query-buffer-limit", "1073741824")
             .range(1048576, Long.MAX_VALUE)
+            .shared()
             .doc(
                     "Maximum size of one request, or of all pending requests of a client. A client that exceeds it is disconnected.");
     public static final Directive MAX_BULK = NETWORK.directive(Kind.MEMORY, "proto-max-bulk-len", "536870912")
             .range(1048576, 2147483583)
+            .shared()
             .doc("Maximum size of one argument.");
     public static final Directive OUTPUT_LIMITS = NETWORK.directive(
                     Kind.OUTPUT_LIMITS,
                     "client-output-buffer-limit",
                     "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60")
             .effect("applies to the classes normal and pubsub; replicas read from the WAL and have no output buffer")
+            .shared()
             .doc("Output buffer limits: client class, hard limit, soft limit, and seconds for the soft limit.");
 
     private static final Section GENERAL = new Section("general");
@@ -93,6 +99,7 @@ public final class Directives {
             .doc("The data directory, under which the server writes all its files.");
     public static final Directive LOGLEVEL = GENERAL.directive(Kind.CHOICE, "loglevel", "notice")
             .choices("debug", "verbose", "notice", "warning", "nothing")
+            .shared()
             .doc("Verbosity of the server log.");
     public static final Directive LOGFILE = GENERAL.directive(Kind.TEXT, "logfile", "")
             .fixed()
@@ -119,6 +126,7 @@ public final class Directives {
     public static final Directive HZ = GENERAL.directive(Kind.INTEGER, "hz", "10")
             .range(0, MAX_INT)
             .effect("accepted and ignored: background tasks have their own schedules")
+            .shared()
             .doc("Frequency of background tasks in Redis.");
 
     private static final Section WAL_AND_DURABILITY = new Section("WAL and durability");
@@ -131,6 +139,7 @@ public final class Directives {
     public static final Directive APPENDFSYNC = WAL_AND_DURABILITY
             .directive(Kind.CHOICE, "appendfsync", "everysec")
             .choices("everysec", "always", "no")
+            .shared()
             .doc(
                     "When the WAL is synced to disk: every second, before each reply, or when the operating system decides.");
     public static final Directive WAL_SEGMENT_BYTES = WAL_AND_DURABILITY
@@ -140,9 +149,11 @@ public final class Directives {
             .doc("Size of a WAL segment file.");
     public static final Directive WAL_RETENTION_BYTES = WAL_AND_DURABILITY
             .directive(Kind.MEMORY, "wal-retention-bytes", "4294967296")
+            .shared()
             .doc("Amount of WAL to retain for the partial resync of disconnected replicas; 0 retains everything.");
     public static final Directive WAL_RETENTION_SECONDS = WAL_AND_DURABILITY
             .directive(Kind.INTEGER, "wal-retention-seconds", "0")
+            .shared()
             .doc("Age in seconds after which WAL may be deleted even within wal-retention-bytes; 0 for no age limit.");
     public static final Directive WAL_REPLAY_BYTES = WAL_AND_DURABILITY
             .directive(Kind.MEMORY, "wal-replay-bytes", "67108864")
@@ -156,14 +167,17 @@ public final class Directives {
     public static final Directive REPLACED_RETENTION = WAL_AND_DURABILITY
             .directive(Kind.INTEGER, "replaced-data-retention-seconds", "604800")
             .range(0, Integer.MAX_VALUE)
+            .shared()
             .doc("Age at which the data in replaced/ and cut-off/ is removed; 0 for no age limit.");
     public static final Directive SCRUB_PERIOD = WAL_AND_DURABILITY
             .directive(Kind.INTEGER, "scrub-period-seconds", "604800")
             .range(0, Integer.MAX_VALUE)
+            .shared()
             .doc("Period within which the checksums of all data files are verified; 0 for only on SCRUB.");
     public static final Directive SCRUB_RATE = WAL_AND_DURABILITY
             .directive(Kind.MEMORY, "scrub-bytes-per-second", "16777216")
             .range(1, 1125899906842624L)
+            .shared()
             .doc("Average read rate of a scrub. It is exceeded only if the scrub would otherwise outlast its period.");
     public static final Directive APPENDONLY = WAL_AND_DURABILITY
             .directive(Kind.YES_NO, "appendonly", "yes")
@@ -179,6 +193,7 @@ public final class Directives {
     public static final Directive STOP_WRITES = WAL_AND_DURABILITY
             .directive(Kind.YES_NO, "stop-writes-on-bgsave-error", "yes")
             .effect("applies only if save is set, and not if the save failed for lack of disk space")
+            .shared()
             .doc("Whether writes are refused after a failed RDB save, until a retry succeeds.");
     public static final Directive DBFILENAME = WAL_AND_DURABILITY
             .directive(Kind.FILE_NAME, "dbfilename", "dump.rdb")
@@ -186,10 +201,12 @@ public final class Directives {
     public static final Directive DUMP_FORMAT = WAL_AND_DURABILITY
             .directive(Kind.CHOICE, "dump-format", "redis")
             .choices("redis", "redis-8.8", "valkey", "valkey-9.0")
+            .shared()
             .doc(
                     "The server for which SAVE, BGSAVE and redis-cli --rdb write RDB files. The formats differ for hash fields with a TTL, and for stream values of three particular lengths. Use valkey for Valkey 9.1 and later, and redis-8.8 for Redis 8.8 and 8.10; the latter also applies to the full resyncs of all Redis 8 replicas.");
     public static final Directive RDB_SEARCH_INDEXES = WAL_AND_DURABILITY
             .directive(Kind.YES_NO, "rdb-search-indexes", "no")
+            .shared()
             .doc(
                     "Whether RDB files, and snapshots for replicas other than Cairn, contain the definitions of search indexes. Redis without its search module and Valkey refuse such data.");
     public static final Directive LOAD_RDB = WAL_AND_DURABILITY
@@ -199,6 +216,7 @@ public final class Directives {
                     "Data to load at startup if the data directory is empty: an RDB file, an append-only file, an AOF manifest or its directory.");
     public static final Directive RDBCOMPRESSION = WAL_AND_DURABILITY
             .directive(Kind.YES_NO, "rdbcompression", "yes")
+            .shared()
             .doc("Whether strings in RDB files are compressed. Strings above 16 MB never are.");
     public static final Directive RDBCHECKSUM = WAL_AND_DURABILITY
             .directive(Kind.YES_NO, "rdbchecksum", "yes")
@@ -290,11 +308,13 @@ public final class Directives {
     public static final Directive PROPAGATION_ERRORS = REPLICATION
             .directive(Kind.CHOICE, "propagation-error-behavior", "ignore")
             .choices("ignore", "panic", "panic-on-replicas")
+            .shared()
             .doc(
                     "What a replica does when a replicated command fails: ignore reports the divergence in the server log and INFO and continues; the other values stop replication at that command, while reads are still served.");
     public static final Directive SERVE_STALE = REPLICATION
             .directive(Kind.YES_NO, "replica-serve-stale-data", "yes")
             .aliases("slave-serve-stale-data")
+            .shared()
             .doc("Whether a replica serves clients while it is disconnected from its primary.");
     public static final Directive REPLICA_PRIORITY = REPLICATION
             .directive(Kind.INTEGER, "replica-priority", "100")
@@ -317,14 +337,17 @@ public final class Directives {
             .directive(Kind.INTEGER, "repl-ping-replica-period", "10")
             .aliases("repl-ping-slave-period")
             .range(1, MAX_INT)
+            .shared()
             .doc("Seconds between pings to replicas.");
     public static final Directive REPL_TIMEOUT = REPLICATION
             .directive(Kind.INTEGER, "repl-timeout", "60")
             .range(1, MAX_INT)
+            .shared()
             .doc("Seconds without traffic after which a replication link is closed.");
     public static final Directive SHUTDOWN_TIMEOUT = REPLICATION
             .directive(Kind.INTEGER, "shutdown-timeout", "10")
             .range(0, MAX_INT)
+            .shared()
             .doc(
                     "Maximum number of seconds for which a primary pauses writes at shutdown and waits for its replicas to catch up.");
     public static final Directive SHUTDOWN_ON_SIGTERM = REPLICATION
@@ -335,29 +358,35 @@ public final class Directives {
                     "Options of SHUTDOWN that SIGTERM and SIGINT apply: save, nosave, failover. A primary that is elected by the members of its shard always fails over.");
     public static final Directive REPL_DISKLESS = REPLICATION
             .directive(Kind.YES_NO, "repl-diskless-sync", "yes")
+            .shared()
             .doc(
                     "Whether snapshots are streamed directly to replicas that support it; with no they go through a file in dir, and cannot be resumed.");
     public static final Directive REPL_LOG_MAX = REPLICATION
             .directive(Kind.MEMORY, "repl-log-bytes-max", "17179869184")
+            .shared()
             .doc(
                     "Maximum amount of WAL retained for one replica, also during a full resync. A replica that lags further is disconnected.");
     public static final Directive REPL_FULL_SYNC_RATE = REPLICATION
             .directive(Kind.MEMORY, "repl-full-sync-max-bytes-per-second", "0")
+            .shared()
             .doc("Limit on the total rate at which this node sends snapshots to replicas; 0 means no limit.");
     public static final Directive REPL_FULL_SYNC_RETENTION = REPLICATION
             .directive(Kind.INTEGER, "repl-full-sync-retention-seconds", "1800")
             .range(0, MAX_INT)
+            .shared()
             .doc(
                     "How long the checkpoint and the WAL of an interrupted full resync are retained, so that a Cairn replica can resume it.");
     public static final Directive MIN_REPLICAS = REPLICATION
             .directive(Kind.INTEGER, "min-replicas-to-write", "0")
             .aliases("min-slaves-to-write")
             .range(0, MAX_INT)
+            .shared()
             .doc("Minimum number of online replicas for writes to be accepted.");
     public static final Directive MIN_REPLICAS_LAG = REPLICATION
             .directive(Kind.INTEGER, "min-replicas-max-lag", "10")
             .aliases("min-slaves-max-lag")
             .range(0, MAX_INT)
+            .shared()
             .doc("Maximum number of seconds since its last acknowledgement for a replica to count as online.");
     public static final Directive MIN_REPLICAS_TO_ACK = REPLICATION
             .directive(Kind.INTEGER, "min-replicas-to-ack", "0")
@@ -367,18 +396,22 @@ public final class Directives {
     public static final Directive MIN_REPLICAS_ACK_TIMEOUT = REPLICATION
             .directive(Kind.INTEGER, "min-replicas-ack-timeout", "10000")
             .range(1, MAX_INT)
+            .shared()
             .doc("Milliseconds that a reply waits for min-replicas-to-ack replicas before its connection is closed.");
     public static final Directive LINEARIZABLE_READS = REPLICATION
             .directive(Kind.YES_NO, "linearizable-reads", "no")
+            .shared()
             .doc(
                     "With min-replicas-to-ack, a primary answers a read only after replicas have confirmed that it is still the primary, and a replica only after READONLY.");
     public static final Directive REPLICA_CACHE_WARMING = REPLICATION
             .directive(Kind.YES_NO, "replica-cache-warming", "yes")
+            .shared()
             .doc(
                     "Whether replicas repeat a sample of the primary's reads, so that their caches are warm after a failover. It must be enabled on both.");
     public static final Directive MIN_REPLICAS_APPLY_LAG = REPLICATION
             .directive(Kind.INTEGER, "min-replicas-max-apply-lag", "5000")
             .range(0, MAX_INT)
+            .shared()
             .doc(
                     "With min-replicas-to-ack, writes are throttled so that the best replica can apply its WAL within this many milliseconds; 0 disables the limit.");
 
@@ -395,8 +428,9 @@ public final class Directives {
                     Kind.CHOICE, "acl-pubsub-default", "resetchannels")
             .choices("allchannels", "resetchannels")
             .doc("Whether a new user may use all channels or none.");
-    public static final Directive ACLLOG_LEN =
-            SECURITY.directive(Kind.INTEGER, "acllog-max-len", "128").doc("Maximum number of entries in ACL LOG.");
+    public static final Directive ACLLOG_LEN = SECURITY.directive(Kind.INTEGER, "acllog-max-len", "128")
+            .shared()
+            .doc("Maximum number of entries in ACL LOG.");
 
     private static final Section MEMORY_AND_KEYS = new Section("memory and keys");
 
@@ -412,6 +446,7 @@ public final class Directives {
     public static final Directive MAXDISK = MEMORY_AND_KEYS
             .directive(Kind.MEMORY, "maxdisk", "0")
             .range(1 << 20, Long.MAX_VALUE)
+            .shared()
             .doc(
                     "With engine rocksdb, the limit on the compressed size of the live data, at which maxmemory-policy applies. The files can take twice as much. 0 for no limit.");
     public static final Directive MAXMEMORY_CLIENTS = MEMORY_AND_KEYS
@@ -421,6 +456,7 @@ public final class Directives {
                     "Heap that all clients together may use, including the changes that their commands make; 0 for half of the heap minus 8 MB.");
     public static final Directive TRACKED_KEYS = MEMORY_AND_KEYS
             .directive(Kind.INTEGER, "tracking-table-max-keys", "1000000")
+            .shared()
             .doc(
                     "Maximum number of keys tracked per client for client-side caching (CLIENT TRACKING); 0 for no limit.");
     public static final Directive MAXMEMORY_POLICY = MEMORY_AND_KEYS
@@ -436,41 +472,51 @@ public final class Directives {
                     "allkeys-random",
                     "allkeys-lrm",
                     "noeviction")
+            .shared()
             .doc(
                     "Which keys are evicted at maxdisk, or with engine memory at maxmemory: lru is least recently used, lrm least recently modified, lfu least frequently used.");
     public static final Directive MAXMEMORY_SAMPLES = MEMORY_AND_KEYS
             .directive(Kind.INTEGER, "maxmemory-samples", "5")
             .range(1, MAX_INT)
+            .shared()
             .doc("Number of keys sampled per database to choose one for eviction. Values above 64 count as 64.");
     public static final Directive LFU_LOG_FACTOR = MEMORY_AND_KEYS
             .directive(Kind.INTEGER, "lfu-log-factor", "10")
             .range(0, MAX_INT)
+            .shared()
             .doc("How fast the LFU counter of a key grows: the higher the factor, the slower.");
     public static final Directive LFU_DECAY_TIME = MEMORY_AND_KEYS
             .directive(Kind.INTEGER, "lfu-decay-time", "1")
             .range(0, MAX_INT)
+            .shared()
             .doc("Minutes after which the LFU counter of a key is decremented; 0 for never.");
     public static final Directive LAZY_EXPIRE = MEMORY_AND_KEYS
             .directive(Kind.YES_NO, "lazyfree-lazy-expire", "no")
+            .shared()
             .doc("Whether expirations are replicated as UNLINK instead of DEL.");
     public static final Directive LAZY_EVICTION = MEMORY_AND_KEYS
             .directive(Kind.YES_NO, "lazyfree-lazy-eviction", "no")
+            .shared()
             .doc("Whether evictions are replicated as UNLINK instead of DEL.");
     public static final Directive IMPORT_MODE = MEMORY_AND_KEYS
             .directive(Kind.YES_NO, "import-mode", "no")
+            .shared()
             .doc("Suspend active expiry and eviction while a tool imports data; see CLIENT IMPORT-SOURCE.");
     public static final Directive NOTIFY_EVENTS = MEMORY_AND_KEYS
             .directive(Kind.EVENTS, "notify-keyspace-events", "")
+            .shared()
             .doc(
                     "Keyspace notifications to publish: letters for the event classes, and K or E for the channels; empty for none.");
 
     private static final Section SEARCH = new Section("search");
     public static final Directive SEARCH_TIMEOUT = SEARCH.directive(Kind.INTEGER, "search-timeout", "10000")
             .range(0, Integer.MAX_VALUE)
+            .shared()
             .doc(
                     "Milliseconds after which a query fails, unless it has its own TIMEOUT; 0 for no limit. Queries also wait for an index during this much of its build.");
     public static final Directive SEARCH_DIALECT = SEARCH.directive(Kind.INTEGER, "search-default-dialect", "1")
             .range(1, 4)
+            .shared()
             .doc("The dialect of a query that has no DIALECT option.");
 
     private static final Section DIAGNOSIS = new Section("diagnosis");
@@ -479,39 +525,49 @@ public final class Directives {
             .directive(Kind.INTEGER, "slowlog-log-slower-than", "10000")
             .aliases("commandlog-execution-slower-than")
             .range(-1, Long.MAX_VALUE)
+            .shared()
             .doc("Execution time in microseconds from which a command is added to the slow log; -1 disables it.");
     public static final Directive SLOWLOG_LEN = DIAGNOSIS
             .directive(Kind.INTEGER, "slowlog-max-len", "128")
             .aliases("commandlog-slow-execution-max-len")
+            .shared()
             .doc("Maximum number of entries in the slow log.");
     public static final Directive LARGE_REQUEST = DIAGNOSIS
             .directive(Kind.INTEGER, "commandlog-request-larger-than", "1048576")
             .range(-1, Long.MAX_VALUE)
+            .shared()
             .doc("Request size in bytes from which a command is added to COMMANDLOG; -1 disables it.");
     public static final Directive LARGE_REQUESTS_LEN = DIAGNOSIS
             .directive(Kind.INTEGER, "commandlog-large-request-max-len", "128")
             .range(0, MAX_INT)
+            .shared()
             .doc("Maximum number of large requests in COMMANDLOG.");
     public static final Directive LARGE_REPLY = DIAGNOSIS
             .directive(Kind.INTEGER, "commandlog-reply-larger-than", "1048576")
             .range(-1, Long.MAX_VALUE)
+            .shared()
             .doc("Reply size in bytes from which a command is added to COMMANDLOG; -1 disables it.");
     public static final Directive LARGE_REPLIES_LEN = DIAGNOSIS
             .directive(Kind.INTEGER, "commandlog-large-reply-max-len", "128")
             .range(0, MAX_INT)
+            .shared()
             .doc("Maximum number of large replies in COMMANDLOG.");
     public static final Directive LATENCY = DIAGNOSIS
             .directive(Kind.INTEGER, "latency-monitor-threshold", "0")
+            .shared()
             .doc("Duration in milliseconds from which the latency monitor records an event; 0 disables it.");
     public static final Directive LATENCY_TRACKING = DIAGNOSIS
             .directive(Kind.YES_NO, "latency-tracking", "yes")
+            .shared()
             .doc("Whether INFO latencystats shows the latency of each command.");
     public static final Directive LATENCY_PERCENTILES = DIAGNOSIS
             .directive(Kind.PERCENTILES, "latency-tracking-info-percentiles", "50 99 99.9")
+            .shared()
             .doc("The percentiles that INFO latencystats shows, separated by spaces.");
     public static final Directive LUA_LIMIT = DIAGNOSIS
             .directive(Kind.INTEGER, "busy-reply-threshold", "5000")
             .aliases("lua-time-limit")
+            .shared()
             .doc("Milliseconds after which a running script is considered busy.");
     public static final Directive LUA_DEPRECATED_API = DIAGNOSIS
             .directive(Kind.YES_NO, "lua-enable-deprecated-api", "no")
@@ -538,52 +594,65 @@ public final class Directives {
     public static final Directive HASH_ENTRIES = ENCODINGS
             .directive(Kind.INTEGER, "hash-max-listpack-entries", "512")
             .aliases("hash-max-ziplist-entries")
+            .shared()
             .doc("Maximum number of fields of a hash in the packed encoding, which stores it as a single value.");
     public static final Directive HASH_VALUE = ENCODINGS
             .directive(Kind.MEMORY, "hash-max-listpack-value", "64")
             .aliases("hash-max-ziplist-value")
+            .shared()
             .doc("Maximum size of a field or value of a hash in the listpack encoding.");
     public static final Directive LIST_SIZE = ENCODINGS
             .directive(Kind.INTEGER, "list-max-listpack-size", "-2")
             .aliases("list-max-ziplist-size")
             .range(Integer.MIN_VALUE, MAX_INT)
+            .shared()
             .doc(
                     "Maximum number of elements of a list in the packed encoding, or -1 to -5 for a maximum size of 4 kb to 64 kb.");
     public static final Directive SET_INTSET = ENCODINGS
             .directive(Kind.INTEGER, "set-max-intset-entries", "512")
+            .shared()
             .doc("Maximum number of members of a set in the intset encoding.");
     public static final Directive ZSET_ENTRIES = ENCODINGS
             .directive(Kind.INTEGER, "zset-max-listpack-entries", "128")
             .aliases("zset-max-ziplist-entries")
+            .shared()
             .doc("Maximum number of members of a sorted set in the packed encoding.");
     public static final Directive ZSET_VALUE = ENCODINGS
             .directive(Kind.MEMORY, "zset-max-listpack-value", "64")
             .aliases("zset-max-ziplist-value")
+            .shared()
             .doc("Maximum size of a member of a sorted set in the listpack encoding.");
     public static final Directive STREAM_NODE_ENTRIES = ENCODINGS
             .directive(Kind.INTEGER, "stream-node-max-entries", "100")
+            .shared()
             .doc("Number of stream entries that approximate trimming removes together.");
     public static final Directive STREAM_IDMP_DURATION = ENCODINGS
             .directive(Kind.INTEGER, "stream-idmp-duration", "100")
             .range(1, 86_400)
+            .shared()
             .doc("Seconds for which a new stream remembers the idempotent ids of producers.");
     public static final Directive STREAM_IDMP_MAXSIZE = ENCODINGS
             .directive(Kind.INTEGER, "stream-idmp-maxsize", "100")
             .range(1, 10_000)
+            .shared()
             .doc("Maximum number of idempotent ids per producer that a new stream remembers.");
     public static final Directive HLL_SPARSE = ENCODINGS
             .directive(Kind.MEMORY, "hll-sparse-max-bytes", "3000")
+            .shared()
             .doc("Maximum size of a HyperLogLog in the sparse encoding.");
     public static final Directive BLOOM_RATE = ENCODINGS
             .directive(Kind.PROBABILITY, "bf-error-rate", "0.01")
+            .shared()
             .doc("False positive rate of a Bloom filter that is created without one. Rates above 0.25 count as 0.25.");
     public static final Directive BLOOM_CAPACITY = ENCODINGS
             .directive(Kind.INTEGER, "bf-initial-size", "100")
             .range(1, BloomDefaults.MAX_CAPACITY)
+            .shared()
             .doc("Capacity of a Bloom filter that is created without one.");
     public static final Directive BLOOM_EXPANSION = ENCODINGS
             .directive(Kind.INTEGER, "bf-expansion-factor", "2")
             .range(0, BloomDefaults.MAX_EXPANSION)
+            .shared()
             .doc("Growth factor of a Bloom filter that is created without one. With 0, the filter does not grow.");
 
     /** All directives, in the order of the documentation. */

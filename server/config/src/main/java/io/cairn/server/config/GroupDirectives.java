@@ -15,8 +15,13 @@ public final class GroupDirectives {
             .fixed()
             .doc(
                     "Whether this server is a node of a standalone group, which elects its primary over the cluster bus but has no slots. It changes the default of min-replicas-to-ack to 1.");
+    public static final Directive SHARE_SETTINGS = SECTION.directive(Kind.YES_NO, "group-share-settings", "no")
+            .fixed()
+            .doc(
+                    "Whether ACL changes on the primary, and CONFIG SET of the directives that are marked as shareable, reach all members of the group and survive failovers and restarts. Set it on every member.");
     public static final Directive DRAIN_TIME = SECTION.directive(Kind.INTEGER, "group-drain-time", "1000")
             .range(0, Integer.MAX_VALUE)
+            .shared()
             .doc(
                     "Milliseconds for which a planned handover holds blocking pops before it pauses writes, so that consumers can record what they have received. At most half of cluster-manual-failover-timeout is used. A shutdown allows 5 seconds for the whole handover.");
     public static final Directive PRIMARY_PORT = SECTION.directive(Kind.INTEGER, "primary-port", "0")

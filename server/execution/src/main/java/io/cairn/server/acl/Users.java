@@ -275,6 +275,29 @@ public final class Users implements AutoCloseable {
         forgetPassword();
     }
 
+    /**
+     * Replaces a user with its definition on another node.
+     *
+     * @param rules the result of {@link User#toString}, or null to delete the user
+     * @throws AclException if this node does not accept them; the user is then unchanged
+     */
+    public synchronized void define(String name, @Nullable String rules) {
+        if (rules != null) {
+            UserDraft draft = UserDraft.of(known(), false);
+            // Each selector stays one rule, because a pattern inside it may end with a parenthesis.
+            List<String> parts = List.of(rules.split(" (?=\\()", -1));
+            List<String> words = new ArrayList<>(List.of(parts.get(0).split(" ", -1)));
+            words.addAll(parts.subList(1, parts.size()));
+            draft.apply(words, "Error in rule", UserDraft::withoutPassword);
+            become(UserDraft.name(name.getBytes(StandardCharsets.UTF_8)), draft.user());
+            forgetPassword();
+        } else if (name.equals(DEFAULT)) {
+            throw new AclException("The 'default' user cannot be removed");
+        } else {
+            delete(name);
+        }
+    }
+
     /** Deletes a user; returns false if it does not exist. */
     public synchronized boolean delete(String name) {
         Account account = accounts.remove(name);

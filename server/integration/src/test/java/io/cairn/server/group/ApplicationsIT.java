@@ -66,10 +66,7 @@ class ApplicationsIT {
         queue("sidekiq", "jobs.rb").launch("sidekiq", "-r", "./jobs.rb").launch("ruby", "jobs.rb");
         celery(0.1);
         queue("bullmq", "jobs.js").launch(bullmq, "jobs.js");
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        String classPath = System.getProperty("java.class.path");
-        queue("spring", "jobs.spring")
-                .launch(java, "-XX:TieredStopAtLevel=1", "-Xmx256m", "-cp", classPath, "--source", "17", "jobs.spring");
+        spring("jobs.spring");
         Client lettuce = lettuce();
         TrackingWriter writer = testbed.closeLater(new TrackingWriter(lettuce, new NumberedKeys("key:"), 100));
 
@@ -115,6 +112,28 @@ class ApplicationsIT {
             Node successor = nodes.get(round % 2);
             survive("handover", 0, () -> group.failOver(successor));
         }
+    }
+
+    /** Spring Session sets {@code notify-keyspace-events} once, when it starts. */
+    @Test
+    void springSessionReceivesExpiryEventsAfterAFailover() throws Exception {
+        NodeGroup nodes = testbed.add(3, Program.CAIRN, Presets.group(3_000, "--group-share-settings", "yes"));
+        Node relay = nodes.get(2).withGroupPorts();
+        StandaloneGroup group = StandaloneGroup.create(nodes.start());
+        Node primary = primaryOtherThan(relay, group);
+        url = "redis://127.0.0.1:" + relay.primaryPort();
+        spring("sessions.spring");
+        survive("none", 0, () -> {});
+        // The sessions of the last second can expire before the application has subscribed again.
+        survive("crash", 10, primary::kill);
+        survive("none", 0, () -> {});
+    }
+
+    private void spring(String script) throws IOException {
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        String classPath = System.getProperty("java.class.path");
+        queue("spring", script)
+                .launch(java, "-XX:TieredStopAtLevel=1", "-Xmx256m", "-cp", classPath, "--source", "17", script);
     }
 
     private static void requireCelery() throws IOException, InterruptedException {

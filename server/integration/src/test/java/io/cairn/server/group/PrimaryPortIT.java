@@ -173,6 +173,7 @@ class PrimaryPortIT {
         assertEquals("", blocked.readAll());
         assertEquals(":3\r\n", connect(port).call("LLEN", "jobs"));
 
+        primary.text("CONFIG", "SET", "group-drain-time", Presets.NEVER_MILLIS); // Otherwise health warns.
         group.failOver(primary);
         assertContains("second", connect(port).call("BRPOP", "jobs", "0"));
     }

@@ -496,7 +496,48 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                     "users_differ",
                     "The ACL users of this node differ from those of " + snapshot.text("group_users_differ")
                             + ", so a failover can change who may log in.",
-                    "Users are not replicated. Compare ACL LIST, and define the same users with the same rules on all nodes.");
+                    "Compare ACL LIST, and define the same users on all nodes. With group-share-settings, repeat the change on the primary; the replication user is never shared.");
+        }
+        settings(snapshot, found);
+    }
+
+    private static void settings(InfoValues snapshot, List<Problem> found) {
+        if (snapshot.has("group_settings_differ")) {
+            warning(
+                    found,
+                    "settings_differ",
+                    "After a CONFIG SET, the directives of this node differ from those of "
+                            + snapshot.text("group_settings_differ") + ", so a failover can change them.",
+                    "Compare CONFIG GET *, and set the same values on all nodes. With group-share-settings, a shareable directive needs to be set only on the primary.");
+        }
+        if (snapshot.has("group_settings_local")) {
+            String reason = snapshot.text("group_settings_local");
+            warning(
+                    found,
+                    "settings_not_shared",
+                    "A change of directives or users is only on this node (" + reason + "), so a failover can undo it.",
+                    switch (reason) {
+                        case "cannot_store" ->
+                            "Make the data directory writable; the server log has the error. The node retries by itself.";
+                        case "too_large" ->
+                            "Save the users on all nodes, run GROUP RESET-SETTINGS for them, and repeat the change.";
+                        default ->
+                            "Bring the other members back, which then receive the change. Repeat it if another node becomes the primary first.";
+                    });
+        } else if (snapshot.has("group_not_sharing")) {
+            warning(
+                    found,
+                    "settings_not_shared",
+                    "Changes of directives and users do not reach " + snapshot.text("group_not_sharing")
+                            + ", so a failover can undo them.",
+                    "Upgrade those nodes if necessary, and restart them with group-share-settings yes.");
+        }
+        if (snapshot.has("group_settings_rejected")) {
+            warning(
+                    found,
+                    "settings_rejected",
+                    "This node could not apply the shared value of " + snapshot.text("group_settings_rejected") + ".",
+                    "See the server log for the cause. Fix it, or set another value on the primary.");
         }
     }
 

@@ -13,6 +13,9 @@ import java.nio.ByteBuffer;
  *   14  1 1: an index is not ready
  *   15  1 reason for the promotion
  *   16  1 read state
+ *   17  4 digest of the directives
+ *   21  4 digest of their changes at runtime
+ *   25  1 1: the node shares settings
  * </pre>
  *
  * <p><i>Immutable.</i>
@@ -22,14 +25,25 @@ import java.nio.ByteBuffer;
  * @param standing how suitable it is as a successor
  * @param promotionReason why it is the primary
  * @param readState whether it can serve reads as a replica
+ * @param settings the digests of its directives
  */
 public record MemberNote(
-        int discoveryPort, long usersDigest, Standing standing, PromotionReason promotionReason, ReadState readState) {
+        int discoveryPort,
+        long usersDigest,
+        Standing standing,
+        PromotionReason promotionReason,
+        ReadState readState,
+        SettingsNote settings) {
     private static final int AT = 2216;
 
     /** The note of a node that has nothing to report yet. */
-    public static final MemberNote EMPTY =
-            new MemberNote(0, 0, new Standing(0, false), PromotionReason.UNKNOWN, ReadState.NOT_SERVING);
+    public static final MemberNote EMPTY = new MemberNote(
+            0,
+            0,
+            new Standing(0, false),
+            PromotionReason.UNKNOWN,
+            ReadState.NOT_SERVING,
+            new SettingsNote(0, 0, false));
 
     static MemberNote read(ByteBuffer message) {
         ByteBuffer in = message.slice(AT, Layout.RESERVED_BYTES);
@@ -38,7 +52,8 @@ public record MemberNote(
                 in.getLong(),
                 new Standing(in.getInt(), in.get() != 0),
                 PromotionReason.of(in.get()),
-                ReadState.of(in.get()));
+                ReadState.of(in.get()),
+                new SettingsNote(in.getInt(), in.getInt(), in.get() != 0));
     }
 
     /** Turns a serialized message into one of {@link BusProtocol#GROUP} that carries this note. */
@@ -49,7 +64,10 @@ public record MemberNote(
                 .putInt(standing.priority())
                 .put((byte) (standing.hasUnreadyIndex() ? 1 : 0))
                 .put(promotionReason.wireValue)
-                .put(readState.wireValue);
+                .put(readState.wireValue)
+                .putInt(settings.digest())
+                .putInt(settings.changesDigest())
+                .put((byte) (settings.isSharing() ? 1 : 0));
         return message.putInt(0, BusProtocol.GROUP.magic());
     }
 }

@@ -7,6 +7,8 @@ import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
+import io.cairn.server.cluster.settings.SettingsCommands;
+import io.cairn.server.cluster.settings.SettingsReplication;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
@@ -31,11 +33,14 @@ import org.jspecify.annotations.Nullable;
 public final class GroupCommands {
     private final @Nullable ClusterControl control;
     private final Configuration configuration;
+    private final SettingsCommands settings;
 
     /** @param control null unless the server is a node of a group */
-    public GroupCommands(@Nullable ClusterControl control, Configuration configuration) {
+    public GroupCommands(
+            @Nullable ClusterControl control, Configuration configuration, @Nullable SettingsReplication sharing) {
         this.control = control;
         this.configuration = configuration;
+        this.settings = new SettingsCommands(configuration, sharing);
     }
 
     /** Returns the declaration. */
@@ -56,6 +61,9 @@ public final class GroupCommands {
                         .flags(Flag.EXCLUSIVE, Flag.PREEMPTS))
                 .sub(ClusterCommands.change("failover", -2, call -> ClusterCommands.failover(call, control())))
                 .sub(ClusterCommands.change("writes-after", 3, this::writesAfter))
+                .sub(read("settings", call -> settings.list()).flags(Flag.ADMIN, Flag.NOSCRIPT))
+                .sub(ClusterCommands.change("reset-settings", -3, settings::reset)
+                        .flags(Flag.NOSCRIPT))
                 .sub(Help.of(
                         "group",
                         "server",
@@ -75,6 +83,10 @@ public final class GroupCommands {
                         "    Describe each known node on one line, in the format of CLUSTER NODES.",
                         "REPLICATE <node-id>",
                         "    Make this node a replica of the group's primary.",
+                        "RESET-SETTINGS ALL | DIRECTIVE <name> | USER <name>",
+                        "    Return shared settings to the values in each member's configuration.",
+                        "SETTINGS",
+                        "    List the directives and users whose changes the group shares.",
                         "WRITES-AFTER <offset>",
                         "    Return 1 if this node may have writes after a replication offset, otherwise 0."))
                 .build();

@@ -13,6 +13,9 @@ import io.cairn.server.cluster.bus.PromotionReason;
 import io.cairn.server.cluster.bus.Standing;
 import io.cairn.server.cluster.service.ClusterService;
 import io.cairn.server.cluster.service.GroupBus;
+import io.cairn.server.cluster.settings.SettingsComparison;
+import io.cairn.server.cluster.settings.SettingsReplication;
+import io.cairn.server.cluster.settings.SharedSettings;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -27,9 +30,10 @@ import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Sessions;
 import io.cairn.server.tls.Tls;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,6 +65,8 @@ public final class GroupService implements PrimaryRoute {
     private final Sessions sessions;
     private final UsersDigest usersDigest;
     private final ReplicaReads reads;
+    private final @Nullable SettingsReplication sharing;
+    private final SettingsComparison comparison;
     private final Relays relays;
     private final PrimaryPort port = new PrimaryPort();
     private final PrimaryPortRule portRule = new PrimaryPortRule();
@@ -80,6 +86,7 @@ public final class GroupService implements PrimaryRoute {
             Replication replication,
             Sessions sessions,
             Users users,
+            @Nullable SharedSettings shared,
             Transport transport,
             Tls tls) {
         this.configuration = configuration;
@@ -90,6 +97,14 @@ public final class GroupService implements PrimaryRoute {
         this.sessions = sessions;
         usersDigest = new UsersDigest(users);
         reads = new ReplicaReads(configuration, engine, replication);
+        sharing = shared == null
+                ? null
+                : new SettingsReplication(
+                        shared,
+                        engine,
+                        replication,
+                        id -> cluster.control().topology().node(id) != null);
+        comparison = new SettingsComparison(configuration, sharing, engine.clock()::monotonicMillis);
         relays = new Relays(
                 this,
                 sessions,
@@ -110,6 +125,11 @@ public final class GroupService implements PrimaryRoute {
         return port;
     }
 
+    /** What shares the changes of settings, or null without {@code group-share-settings}. */
+    public @Nullable SettingsReplication sharing() {
+        return sharing;
+    }
+
     /** The port for Sentinel clients. */
     public DiscoveryPort discovery() {
         return discovery;
@@ -124,6 +144,9 @@ public final class GroupService implements PrimaryRoute {
         this.hasUnreadyIndex = hasUnreadyIndex;
         synchronized (this) {
             isRunning = true;
+        }
+        if (sharing != null) {
+            sharing.start();
         }
         cluster.beforeFollowing(this::stepDown);
         cluster.control().follow(topology -> update());
@@ -140,7 +163,8 @@ public final class GroupService implements PrimaryRoute {
                         usersDigest.value(now),
                         new Standing(configuration.count(Directives.REPLICA_PRIORITY), isIndexUnready),
                         cluster.promotionReason(),
-                        reads.update(isIndexUnready)));
+                        reads.update(isIndexUnready),
+                        comparison.note()));
         recordPrimary();
         if (isSettled()) {
             settledMillis = now;
@@ -298,21 +322,14 @@ public final class GroupService implements PrimaryRoute {
         }
         fields.add("group_draining", cluster.handover().isDraining() ? 1 : 0);
         addSuccession(fields);
-        long own = cluster.groupBus().own().usersDigest();
-        List<String> differing = new ArrayList<>();
+        Map<String, MemberNote> others = new TreeMap<>();
         for (ClusterNode node : now.nodes()) {
             MemberNote note = cluster.groupBus().noteOf(node.id());
-            if (note != null
-                    && own != 0
-                    && note.usersDigest() != 0
-                    && note.usersDigest() != own
-                    && Discovery.isUp(node)) {
-                differing.add(node.ip() + ":" + node.port());
+            if (note != null && Discovery.isUp(node)) {
+                others.put(node.ip() + ":" + node.port(), note);
             }
         }
-        if (!differing.isEmpty()) {
-            fields.add("group_users_differ", String.join(" ", differing));
-        }
+        comparison.addTo(fields, cluster.groupBus().own().usersDigest(), others);
     }
 
     private void addSuccession(InfoSection.Fields fields) {
@@ -336,5 +353,8 @@ public final class GroupService implements PrimaryRoute {
         }
         discovery.close();
         relays.close();
+        if (sharing != null) {
+            sharing.close();
+        }
     }
 }

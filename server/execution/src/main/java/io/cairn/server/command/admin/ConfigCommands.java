@@ -20,6 +20,8 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
 import io.cairn.server.session.Session;
+import io.cairn.server.settings.Setting;
+import io.cairn.server.settings.SettingChanges;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +30,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +43,7 @@ public final class ConfigCommands {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigCommands.class);
 
     private final Configuration configuration;
+    private final SettingChanges settings;
     private final Predicate<Session> mayProtected;
     private final Consumer<CommandBatch> resetStatistics;
 
@@ -49,7 +53,11 @@ public final class ConfigCommands {
      * @param mayProtected whether a client may change what {@code enable-protected-configs} protects
      */
     public ConfigCommands(
-            Configuration configuration, Predicate<Session> mayProtected, Consumer<CommandBatch> resetStatistics) {
+            Configuration configuration,
+            SettingChanges settings,
+            Predicate<Session> mayProtected,
+            Consumer<CommandBatch> resetStatistics) {
+        this.settings = settings;
         this.mayProtected = mayProtected;
         this.configuration = configuration;
         this.resetStatistics = resetStatistics;
@@ -134,8 +142,13 @@ public final class ConfigCommands {
             }
             changes.add(new Configuration.Change(call.text(i), call.text(i + 1)));
         }
+        List<Setting> named = changes.stream()
+                .flatMap(change -> Stream.ofNullable(configuration.find(change.name())))
+                .map(directive -> Setting.directive(directive.name()))
+                .toList();
         try {
-            configuration.set(changes).forEach(LOG::warn);
+            settings.change(
+                    Session.of(call), named, () -> configuration.set(changes).forEach(LOG::warn));
         } catch (ConfigException e) {
             throw new CommandException("ERR " + e.getMessage());
         }
@@ -146,8 +159,11 @@ public final class ConfigCommands {
     }
 
     private Reply rewrite(Call call) {
+        List<Setting.Kind> saved = configuration.text(Directives.ACLFILE).isEmpty()
+                ? List.of(Setting.Kind.DIRECTIVE, Setting.Kind.USER)
+                : List.of(Setting.Kind.DIRECTIVE);
         try {
-            ConfigFile.rewrite(configuration);
+            settings.save(saved, () -> ConfigFile.rewrite(configuration));
         } catch (ConfigException e) {
             throw new CommandException("ERR " + e.getMessage());
         }

@@ -20,6 +20,8 @@ import io.cairn.server.command.Handler;
 import io.cairn.server.command.Help;
 import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
+import io.cairn.server.settings.Setting;
+import io.cairn.server.settings.SettingChanges;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -74,9 +77,11 @@ public final class AclCommands {
     private final Users users;
     private final Supplier<CommandTable> table;
     private final AccessLog log;
+    private final SettingChanges changes;
     private final SecureRandom random = new SecureRandom();
 
-    public AclCommands(Users users, Supplier<CommandTable> table, AccessLog log) {
+    public AclCommands(Users users, Supplier<CommandTable> table, AccessLog log, SettingChanges changes) {
+        this.changes = changes;
         this.users = users;
         this.table = table;
         this.log = log;
@@ -95,12 +100,12 @@ public final class AclCommands {
                 .sub(admin("users", 2, call -> names()))
                 .sub(admin("list", 2, call -> list()))
                 .sub(admin("getuser", 3, this::user))
-                .sub(admin("setuser", -3, this::change).secrets((args, secret) -> {
+                .sub(changing("setuser", -3, this::change).secrets((args, secret) -> {
                     for (int i = 2; i < args.length; i++) {
                         secret.accept(i);
                     }
                 }))
-                .sub(admin("deluser", -3, this::delete))
+                .sub(changing("deluser", -3, this::delete))
                 .sub(admin("dryrun", -4, this::dryRun))
                 .sub(admin("log", -2, this::log))
                 .sub(admin("load", 2, this::load).flags(OFF_LOOP))
@@ -115,6 +120,11 @@ public final class AclCommands {
 
     private static Command.Builder admin(String name, int arity, Handler handler) {
         return open(name, arity, handler).flags(ADMIN);
+    }
+
+    private Command.Builder changing(String name, int arity, Handler handler) {
+        Command.Builder command = admin(name, arity, handler);
+        return changes.waitsForDisk() ? command.flags(OFF_LOOP) : command;
     }
 
     private static void requireAtMost(int count, Call call) {
@@ -194,7 +204,8 @@ public final class AclCommands {
     }
 
     private Reply change(Call call) {
-        return once(call, () -> users.change(call.arg(2), List.of(call.args()).subList(3, call.count())));
+        Runnable work = () -> users.change(call.arg(2), List.of(call.args()).subList(3, call.count()));
+        return once(call, () -> changes.change(Session.of(call), List.of(Setting.user(call.text(2))), work));
     }
 
     private Reply delete(Call call) {
@@ -203,19 +214,25 @@ public final class AclCommands {
                 throw new CommandException("ERR The 'default' user cannot be removed");
             }
         }
-        return Reply.integer(once(call, () -> (int) IntStream.range(2, call.count())
-                .filter(i -> users.delete(call.text(i)))
-                .count()));
+        List<Setting> named = IntStream.range(2, call.count())
+                .mapToObj(i -> Setting.user(call.text(i)))
+                .toList();
+        AtomicInteger deleted = new AtomicInteger();
+        Runnable work = () -> named.forEach(user -> deleted.addAndGet(users.delete(user.name()) ? 1 : 0));
+        return Reply.integer(once(call, () -> {
+            changes.change(Session.of(call), named, work);
+            return deleted.get();
+        }));
     }
 
     private Reply load(Call call) {
         requireFile();
-        return once(call, users::load);
+        return once(call, () -> changes.loadUsers(Session.of(call), users::load));
     }
 
     private Reply save(Call call) {
         requireFile();
-        return once(call, users::save);
+        return once(call, () -> changes.save(List.of(Setting.Kind.USER), users::save));
     }
 
     private void requireFile() {

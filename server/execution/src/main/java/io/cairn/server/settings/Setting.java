@@ -1,0 +1,41 @@
+package io.cairn.server.settings;
+
+import java.util.Locale;
+
+/**
+ * The name of a directive or of an ACL user.
+ *
+ * <p><i>Immutable.</i>
+ */
+public record Setting(Kind kind, String name) implements Comparable<Setting> {
+    /** What a name refers to. */
+    public enum Kind {
+        DIRECTIVE,
+        USER;
+
+        /** The name in files and replies. */
+        public String code() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /** The directive of this name, which must not be an alias. */
+    public static Setting directive(String name) {
+        return new Setting(Kind.DIRECTIVE, name);
+    }
+
+    /** The user of this name. */
+    public static Setting user(String name) {
+        return new Setting(Kind.USER, name);
+    }
+
+    @Override
+    public int compareTo(Setting other) {
+        return kind == other.kind ? name.compareTo(other.name) : kind.compareTo(other.kind);
+    }
+
+    @Override
+    public String toString() {
+        return kind.code() + " " + name;
+    }
+}

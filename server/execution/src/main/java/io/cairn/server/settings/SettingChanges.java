@@ -1,0 +1,35 @@
+package io.cairn.server.settings;
+
+import io.cairn.server.session.Session;
+import java.util.List;
+
+/**
+ * Runs the work of the commands that change, load or save settings. Work that throws has changed nothing. An
+ * implementation may hold the client's reply until other nodes have the change.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public interface SettingChanges {
+    /** Keeps all changes on this node. */
+    SettingChanges LOCAL = new SettingChanges() {};
+
+    /** Whether {@link #change} waits for the disk, and so must not run on an event loop. */
+    default boolean waitsForDisk() {
+        return false;
+    }
+
+    /** Runs CONFIG SET, ACL SETUSER or ACL DELUSER. */
+    default void change(Session client, List<Setting> settings, Runnable work) {
+        work.run();
+    }
+
+    /** Runs ACL LOAD. */
+    default void loadUsers(Session client, Runnable work) {
+        work.run();
+    }
+
+    /** Runs CONFIG REWRITE or ACL SAVE, which writes the settings of the given kinds to this node's files. */
+    default void save(List<Setting.Kind> kinds, Runnable work) {
+        work.run();
+    }
+}

@@ -1,0 +1,322 @@
+package io.cairn.server.group;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.NodeGroup;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.StandaloneGroup;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.wal.SyncPolicy;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Changes directives and users on the primary of a group, and looks for them on the other members. */
+class SharedSettingsIT {
+    private static final String[] SHARING = {"--group-share-settings", "yes"};
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
+    private NodeGroup nodes;
+    private StandaloneGroup group;
+
+    private void add(Program program, int nodeTimeoutMillis, String... more) throws IOException {
+        nodes = testbed.add(3, program, Presets.group(nodeTimeoutMillis, Presets.patient(1, more)));
+        nodes.forEach(node -> node.with("--user", "retired", "on", ">old", "+@all"));
+        nodes.configure("cluster-manual-failover-timeout", Await.PATIENCE_MILLIS);
+    }
+
+    private Node create() throws IOException {
+        group = StandaloneGroup.create(nodes.start());
+        return group.awaitHealthy();
+    }
+
+    private Node createInProcess() throws IOException {
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS, SHARING);
+        return create();
+    }
+
+    private static void change(Node primary) throws IOException {
+        primary.text("CONFIG", "SET", "appendfsync", "always", "notify-keyspace-events", "Ex");
+        primary.text("ACL", "SETUSER", "application", "on", ">plaintext", "~*", "+@all");
+        assertEquals("1", primary.text("ACL", "DELUSER", "retired"));
+    }
+
+    private static void assertChanged(Node node) throws IOException {
+        assertEquals(
+                "[appendfsync, always, notify-keyspace-events, xE]",
+                node.text("CONFIG", "GET", "appendfsync", "notify-keyspace-events"));
+        assertEquals("OK", node.text("AUTH", "application", "plaintext"));
+        assertNull(node.call("ACL", "GETUSER", "retired"));
+    }
+
+    private static void awaitChanged(Node node) throws IOException {
+        node.awaitReply("[application, default]", "ACL", "USERS");
+        assertChanged(node);
+    }
+
+    private static void awaitProblem(Node node, String code, String detail) throws IOException {
+        node.awaitAll(List.of("code=" + code, detail), "INFO", "health");
+    }
+
+    private static void handOver(Node successor) throws IOException {
+        successor.text("GROUP", "FAILOVER");
+        successor.awaitReply("myself,master", "GROUP", "NODES");
+        successor.awaitCounting(2);
+    }
+
+    /** The file cannot be replaced until the returned directory is deleted. */
+    private static Path blockFile(Node node) throws IOException {
+        return Files.createDirectory(node.directory().resolve("group-settings.tmp"));
+    }
+
+    @Test
+    void changesReachAMemberThatWasDownAndSurviveAHandover() throws Exception {
+        Node primary = createInProcess();
+        Node present = nodes.without(primary).get(0);
+        Node absent = nodes.without(primary).get(1);
+        absent.stop();
+        change(primary);
+        assertChanged(present); // The replies have waited for it.
+        awaitChanged(absent.start());
+        group.awaitHealthy();
+        handOver(absent);
+        assertEquals(
+                SyncPolicy.ALWAYS, absent.server().context().keyspace().wal().policy());
+        assertEquals(
+                "[[directive, appendfsync, always], [directive, notify-keyspace-events, xE],"
+                        + " [user, application, defined], [user, retired, deleted]]",
+                absent.text("GROUP", "SETTINGS"));
+        for (Node node : nodes) {
+            node.stop();
+        }
+        assertEquals(List.of("group-settings"), filesWith(primary, "application"));
+        assertEquals(List.of(), filesWith(primary, "plaintext"));
+        assertChanged(primary.start());
+    }
+
+    private static List<String> filesWith(Node node, String text) throws IOException {
+        List<String> names = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(node.directory())) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                if (Files.readString(file, StandardCharsets.ISO_8859_1).contains(text)) {
+                    names.add(file.getFileName().toString());
+                }
+            }
+        }
+        return names;
+    }
+
+    @Test
+    @Tag("full")
+    void aChangeThatCannotBeReplicatedIsLocalUntilItCan() throws Exception {
+        Node primary = createInProcess();
+        Node replica = nodes.without(primary).get(0);
+        Path obstacle = blockFile(primary);
+        primary.text("CONFIG", "SET", "timeout", 1000);
+        awaitProblem(primary, "settings_not_shared", "cannot_store");
+        assertEquals("[timeout, 0]", replica.text("CONFIG", "GET", "timeout"));
+        Files.delete(obstacle);
+        replica.awaitReply("1000", "CONFIG", "GET", "timeout");
+
+        for (Node node : nodes.without(primary)) {
+            node.stop();
+        }
+        Await.await(
+                "the quorum is lost",
+                () -> primary.server().context().committed().lacksReplicas());
+        change(primary);
+        awaitProblem(primary, "settings_not_shared", "no_quorum");
+        awaitChanged(replica.start());
+        Await.await("the warning ends", () -> !primary.text("INFO", "health").contains("settings_not_shared"));
+    }
+
+    @Test
+    @Tag("full")
+    void acknowledgedChangesSurviveKills() throws Exception {
+        add(Program.CAIRN, 3_000, SHARING);
+        Node primary = create();
+        Node absent = nodes.without(primary).get(0);
+        absent.kill();
+        change(primary);
+        Set<String> acknowledged = createUsersDuring(primary, "user", primary::kill);
+        absent.start();
+        Node successor = nodes.without(primary)
+                .awaitOne("a successor", node -> node.ask("SET", "key", 1).equals("OK"));
+        for (Node node : List.of(successor, absent, primary.start())) {
+            assertChanged(node);
+            assertHasUsers(node, acknowledged);
+        }
+        nodes.awaitInSync(2);
+        assertEquals(successor.text("ACL", "LIST"), primary.text("ACL", "LIST"));
+    }
+
+    @Test
+    @Tag("full")
+    void handoversUndoNoAcknowledgedChange() throws Exception {
+        createInProcess();
+        for (int round = 0; round < 4; round++) {
+            Node primary = group.awaitHealthy();
+            Node successor = nodes.without(primary).get(round % 2);
+            assertHasUsers(successor, createUsersDuring(primary, "round" + round, () -> handOver(successor)));
+        }
+    }
+
+    /** Creates users on several connections until a fault closes those, and returns the acknowledged ones. */
+    private static Set<String> createUsersDuring(Node primary, String prefix, AutoCloseable fault) throws Exception {
+        Set<String> acknowledged = ConcurrentHashMap.newKeySet();
+        List<FutureTask<IOException>> writers = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            RespClient client = primary.connect();
+            String name = prefix + "-" + i + "-";
+            writers.add(new FutureTask<>(() -> assertThrows(IOException.class, () -> {
+                try (client) {
+                    for (int number = 0; ; number++) {
+                        client.succeed("ACL", "SETUSER", name + number, "on");
+                        acknowledged.add(name + number);
+                    }
+                }
+            })));
+            new Thread(writers.get(i), name).start();
+        }
+        Await.await("users are created", () -> acknowledged.size() > 50);
+        fault.close();
+        for (FutureTask<IOException> writer : writers) {
+            writer.get();
+        }
+        return acknowledged;
+    }
+
+    private static void assertHasUsers(Node node, Set<String> expected) throws IOException {
+        List<String> actual = List.of(node.text("ACL", "USERS").split("[\\[\\], ]+"));
+        assertEquals(
+                List.of(),
+                expected.stream().filter(name -> !actual.contains(name)).toList());
+    }
+
+    @Test
+    @Tag("full")
+    void localSettingsAndOutsidersAreLeftAlone() throws Exception {
+        Node primary = createInProcess();
+        Node replica = nodes.without(primary).get(0);
+        Node outsider = testbed.add(Program.IN_PROCESS, Presets.group(Presets.NEVER_MILLIS, SHARING))
+                .startAsReplicaOf(primary);
+        primary.text("ACL", "SETUSER", "default", "-keys");
+        primary.text("CONFIG", "SET", "masterauth", "secret", "replica-announce-ip", "127.0.0.1", "hz", 20);
+        primary.text("CONFIG", "SET", "min-replicas-to-ack", 1);
+        replica.text("CONFIG", "SET", "timeout", 1000);
+        testbed.nodes().awaitInSync(3);
+        assertEquals("[[directive, hz, 20]]", replica.text("GROUP", "SETTINGS"));
+        assertEquals("[]", outsider.text("GROUP", "SETTINGS"));
+        awaitProblem(primary, "settings_differ", replica.address());
+        awaitProblem(replica, "users_differ", primary.address());
+
+        assertTrue(replica.reply("GROUP", "RESET-SETTINGS", "ALL").contains("Only the primary"));
+        assertEquals("1", primary.text("GROUP", "RESET-SETTINGS", "DIRECTIVE", "HZ"));
+        replica.awaitReply("[hz, 10]", "CONFIG", "GET", "hz");
+    }
+
+    @Test
+    @Tag("full")
+    void transactionsSelfDeletionAndRejectedValues() throws Exception {
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS, SHARING);
+        Node replica = nodes.get(1).with("--rename-command", "lolwut", "");
+        Node primary = create();
+        nodes.get(2).stop();
+        try (RespClient client = primary.connect()) {
+            client.succeed("AUTH", "retired", "old");
+            client.succeed("MULTI");
+            client.succeed("FLUSHALL");
+            client.succeed("CONFIG", "SET", "timeout", 1000);
+            client.succeed("ACL", "SETUSER", "artist", "+lolwut");
+            assertEquals("[OK, OK, OK]", client.text("EXEC"));
+            assertEquals("[timeout, 1000]", replica.text("CONFIG", "GET", "timeout"));
+            client.succeed("CLIENT", "PAUSE", Presets.NEVER_MILLIS, "WRITE");
+            assertEquals("1", client.text("ACL", "DELUSER", "retired"));
+        }
+        assertEquals("[default]", replica.text("ACL", "USERS"));
+        awaitProblem(replica, "settings_rejected", "artist");
+        primary.text("CLIENT", "UNPAUSE");
+        primary.text("ACL", "DELUSER", "artist");
+        assertFalse(replica.text("INFO", "health").contains("settings_rejected"));
+    }
+
+    @Test
+    @Tag("full")
+    void aCorruptFileIsSentAgainAndAnEditSpreadsWhenItsNodeLeads() throws Exception {
+        Node primary = createInProcess();
+        Node replica = nodes.without(primary).get(0);
+        change(primary);
+        replica.stop();
+        Path file = Files.writeString(replica.directory().resolve("group-settings"), "cairn-settings 1\n");
+        assertTrue(assertThrows(IOException.class, replica::start).getMessage().contains("is corrupt"));
+        Files.delete(file);
+        awaitChanged(replica.start());
+        nodes.awaitInSync(2);
+
+        replica.stop();
+        replica.start("--appendfsync", "no");
+        group.awaitHealthy();
+        assertChanged(primary);
+        handOver(replica);
+        primary.awaitReply("[appendfsync, no]", "CONFIG", "GET", "appendfsync");
+    }
+
+    @Test
+    @Tag("full")
+    void withoutSharingHealthWarnsUntilAllNodesHaveTheChange() throws Exception {
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS);
+        Node primary = create();
+        primary.text("CONFIG", "SET", "appendfsync", "always");
+        for (Node node : nodes) {
+            awaitProblem(node, "settings_differ", "ready:1");
+        }
+        nodes.configure("appendfsync", "always");
+        group.awaitHealthy();
+    }
+
+    /** With {@code -Dcairn.former=JAR}, that member runs the previous release. */
+    @Test
+    @Tag("full")
+    void healthNamesAMemberThatDoesNotShareUntilItIsUpgraded() throws Exception {
+        String former = System.getProperty("cairn.former", "");
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS);
+        Node old = nodes.get(2).program(former.isEmpty() ? Program.CAIRN : Program.jar(Path.of(former)));
+        nodes.without(old).forEach(node -> node.with(SHARING));
+        Node primary = create();
+        change(primary);
+        awaitProblem(primary, "settings_not_shared", old.address());
+        nodes.awaitInSync(2);
+        assertEquals("[default, retired]", old.text("ACL", "USERS"));
+
+        handOver(old);
+        awaitProblem(primary, "settings_not_shared", old.address());
+        assertChanged(primary);
+        primary.awaitReply("ready:1", "INFO", "health");
+        handOver(primary);
+        long fullResyncs = NodeGroup.of(old).fullResyncs();
+        old.stop();
+        awaitChanged(old.program(Program.CAIRN).with(SHARING).start());
+        group.awaitHealthy();
+        assertEquals(fullResyncs, NodeGroup.of(old).fullResyncs());
+    }
+}
