@@ -6,6 +6,7 @@ import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.process.Contender;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.Usage;
+import io.cairn.bench.report.FigureFile;
 import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
 import java.io.IOException;
@@ -124,6 +125,9 @@ public final class CompareCommand implements Callable<Integer> {
             description = "Warm-up rounds, which are not reported. Default: ${DEFAULT-VALUE}")
     private int warmup;
 
+    @Option(names = "--peer-warmup", description = "How many of them Redis and Valkey take part in. Default: all")
+    private int peerWarmup = Integer.MAX_VALUE;
+
     @Option(names = "--clients", defaultValue = "50", description = "Connections. Default: ${DEFAULT-VALUE}")
     private int clients;
 
@@ -147,6 +151,9 @@ public final class CompareCommand implements Callable<Integer> {
 
     @Option(names = "--chart", paramLabel = "FILE", description = "Also draw the results as SVG.")
     private @Nullable Path chart;
+
+    @Mixin
+    private FigureFile figures = new FigureFile();
 
     private final ProgressOutput progress = ProgressOutput.standard();
 
@@ -294,6 +301,9 @@ public final class CompareCommand implements Callable<Integer> {
         List<Contender> order = new ArrayList<>(contenders);
         for (int round = 1 - unreported; round <= reported; round++) {
             for (Contender contender : order) {
+                if (round <= 0 && -round >= peerWarmup && servers.isPeer(contender)) {
+                    continue;
+                }
                 Sample sample = sample(workload, contender);
                 if (round > 0) {
                     results.add(contender.name(), sample);
@@ -308,6 +318,7 @@ public final class CompareCommand implements Callable<Integer> {
             }
             Collections.rotate(order, -1);
         }
+        results.addTo(figures);
         return results;
     }
 

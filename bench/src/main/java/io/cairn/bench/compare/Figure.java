@@ -1,5 +1,6 @@
 package io.cairn.bench.compare;
 
+import io.cairn.bench.report.FigureFile;
 import io.cairn.bench.report.Spread;
 import java.util.Locale;
 
@@ -9,11 +10,11 @@ import java.util.Locale;
  * <p><i>Immutable.</i>
  */
 enum Figure {
-    RATE("requests/s", "%,.0f"),
+    RATE(FigureFile.RATE, "%,.0f"),
     SLOWEST_SECOND("slowest second", "%,.0f"),
-    CPU("CPU us/request", "%.2f"),
-    P50("p50 ms", "%,.3f", 50),
-    P99("p99 ms", "%,.3f", 99),
+    CPU(FigureFile.CPU, "%.2f"),
+    P50(FigureFile.P50, "%,.3f", 50),
+    P99(FigureFile.P99, "%,.3f", 99),
     P999("p99.9 ms", "%,.3f", 99.9),
     LONGEST("longest ms", "%,.3f", 100),
     CLIENT_PAUSE("client pause ms", "%,.3f"),

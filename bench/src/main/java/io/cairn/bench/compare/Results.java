@@ -1,5 +1,6 @@
 package io.cairn.bench.compare;
 
+import io.cairn.bench.report.FigureFile;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
 import java.util.ArrayList;
@@ -77,6 +78,14 @@ final class Results {
     private static Spread spread(Stream<Double> values) {
         List<Double> known = values.filter(Double::isFinite).toList();
         return known.isEmpty() ? Spread.of(Double.NaN) : Spread.of(known);
+    }
+
+    void addTo(FigureFile file) {
+        for (String server : samples.keySet()) {
+            for (Figure figure : Figure.values()) {
+                file.add(workload.name(), server, figure.title, spread(server, figure));
+            }
+        }
     }
 
     /** Returns a row for each server, and a column for each figure that was measured. */

@@ -141,6 +141,12 @@ final class Servers implements AutoCloseable {
         return peers.isEmpty() ? List.of("baseline") : peers;
     }
 
+    /** Returns whether a server is a Redis or Valkey of {@code --modes}. */
+    boolean isPeer(Contender server) {
+        return chosenModes().stream()
+                .anyMatch(mode -> !mode.isCairn() && mode.text().equals(server.name()));
+    }
+
     /** Suspends the server that has been running, and resumes the given one. */
     void switchTo(Contender next) throws IOException, InterruptedException {
         if (running != null) {

@@ -5,10 +5,12 @@ import static io.cairn.bench.recovery.ReplicationPair.text;
 
 import io.cairn.bench.load.AcknowledgedWriter;
 import io.cairn.bench.load.KeyLoader;
+import io.cairn.bench.process.Program;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.Signal;
 import io.cairn.bench.report.Chart;
+import io.cairn.bench.report.FigureFile;
 import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
@@ -20,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -52,6 +55,9 @@ public final class RestartCommand implements Callable<Integer> {
             description = "cairn, redis (AOF everysec). Default: ${DEFAULT-VALUE}")
     private List<String> servers = List.of();
 
+    @Option(names = "--peer", description = "The Redis of cairn-peers, such as redis-8.6. Default: the one on the PATH")
+    private @Nullable String peer;
+
     @Option(
             names = "--baseline",
             paramLabel = "CHECKOUT",
@@ -76,6 +82,9 @@ public final class RestartCommand implements Callable<Integer> {
     @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
+    @Mixin
+    private FigureFile figures = new FigureFile();
+
     private final ProgressOutput progress = ProgressOutput.standard();
 
     private record Restart(double seconds, long acknowledged, long missing) {}
@@ -85,11 +94,12 @@ public final class RestartCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         List<List<Restart>> found = new ArrayList<>();
         List<ServerProcess> started = new ArrayList<>();
+        String redis = peer == null ? "redis-server" : Program.peer(peer);
         try (Scratch scratch = Scratch.create()) {
             try {
                 for (String name : servers) {
                     Kind kind = Kind.of(name);
-                    started.add(kind.server(scratch.directory(kind.text()), DIRECTIVES));
+                    started.add(kind.server(redis, scratch.directory(kind.text()), DIRECTIVES));
                 }
                 if (baseline != null) {
                     started.add(ServerProcess.cairn(
@@ -188,15 +198,19 @@ public final class RestartCommand implements Callable<Integer> {
             List<Restart> restarts = found.get(i);
             Spread spread = Spread.of(restarts.stream().map(Restart::seconds).toList());
             spreads.add(spread);
+            long acknowledged =
+                    restarts.stream().mapToLong(Restart::acknowledged).sum();
+            long missing = restarts.stream().mapToLong(Restart::missing).sum();
+            figures.add("restart", names.get(i), FigureFile.SECONDS, spread);
+            figures.add("restart", names.get(i), FigureFile.ACKNOWLEDGED, (double) acknowledged);
+            figures.add("restart", names.get(i), FigureFile.LOST, (double) missing);
             table.row(
                     names.get(i),
                     text("%.2f", spread.median()),
                     text("%.2f", spread.min()),
                     text("%.2f", spread.max()),
-                    text(
-                            "%,d",
-                            restarts.stream().mapToLong(Restart::acknowledged).sum()),
-                    text("%,d", restarts.stream().mapToLong(Restart::missing).sum()));
+                    text("%,d", acknowledged),
+                    text("%,d", missing));
         }
         report.table(table)
                 .chart(chart.series("restart", spreads))

@@ -15,15 +15,19 @@ public final class Machine {
 
     /** Returns the processors, memory, kernel and load average in one line. */
     public static String describe() {
+        return hardware() + ", load average " + firstLine("/proc/loadavg");
+    }
+
+    /** Returns the processors, memory and kernel. */
+    public static String hardware() {
         return String.format(
                 Locale.ROOT,
-                "%d processors (%s), %s MiB of memory, %s %s, load average %s",
+                "%d processors (%s), %s MiB of memory, %s %s",
                 Runtime.getRuntime().availableProcessors(),
                 field("/proc/cpuinfo", "model name"),
                 memoryMegabytes(),
                 System.getProperty("os.name"),
-                System.getProperty("os.version"),
-                firstLine("/proc/loadavg"));
+                System.getProperty("os.version"));
     }
 
     private static String memoryMegabytes() {

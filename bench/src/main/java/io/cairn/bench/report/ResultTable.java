@@ -45,6 +45,17 @@ public final class ResultTable {
         return rows;
     }
 
+    /** Formats the table as Markdown, without its title. */
+    public String markdown() {
+        StringBuilder text = new StringBuilder(markdownRow(header) + "|---".repeat(header.size()) + "|\n");
+        rows.forEach(row -> text.append(markdownRow(row)));
+        return text.toString();
+    }
+
+    private static String markdownRow(List<String> cells) {
+        return "| " + String.join(" | ", cells) + " |\n";
+    }
+
     /** Formats the table in aligned columns. */
     @Override
     public String toString() {

@@ -1,7 +1,10 @@
 package io.cairn.bench.report;
 
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Locale;
 
 /**
  * The median, minimum and maximum of several measurements.
@@ -24,5 +27,17 @@ public record Spread(double median, double min, double max) {
     /** Summarizes one or more values. */
     public static Spread of(double... values) {
         return of(Arrays.stream(values).boxed().toList());
+    }
+
+    /** Formats the median, followed by the range if the values differ. */
+    public String text() {
+        return rounded(median) + (min < max ? " (" + rounded(min) + " to " + rounded(max) + ")" : "");
+    }
+
+    /** Formats a value with at most three significant digits and two decimals. */
+    public static String rounded(double value) {
+        double rounded = BigDecimal.valueOf(value).round(new MathContext(3)).doubleValue();
+        return String.format(
+                Locale.ROOT, rounded >= 100 || rounded == 0 ? "%,.0f" : rounded >= 10 ? "%.1f" : "%.2f", rounded);
     }
 }

@@ -126,8 +126,10 @@ record Applications(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients
     void measure(Rotation nodes, String what, boolean isWarm, Traffic.Generator generator)
             throws IOException, InterruptedException {
         TestbedOptions options = testbed.options();
-        int warmupSeconds = isWarm ? Math.min(options.warmupSeconds, SHORT_WARMUP_SECONDS) : options.warmupSeconds;
-        nodes.run(1, node -> node.measure(clients, warmupSeconds, generator));
+        int maxSeconds = isWarm ? SHORT_WARMUP_SECONDS : Integer.MAX_VALUE;
+        nodes.run(
+                1,
+                node -> node.measure(clients, Math.min(options.warmupSeconds(node.product()), maxSeconds), generator));
         nodes.print(what, nodes.run(rounds, node -> node.measure(clients, options.seconds, generator)));
     }
 }

@@ -3,9 +3,11 @@ package io.cairn.bench.scale;
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.bench.process.SlowDisk;
+import io.cairn.bench.report.FigureFile;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -62,6 +64,7 @@ record IndexCosts(Testbed testbed) {
 
     private Import print(String what, Import measured) {
         testbed.print(what, "%,.0f texts/s, SET p99 %.2f ms", measured.perSecond(), measured.probeMillis());
+        testbed.save(what, Map.of(FigureFile.RATE, measured.perSecond(), FigureFile.P99, measured.probeMillis()));
         return measured;
     }
 
@@ -150,6 +153,9 @@ record IndexCosts(Testbed testbed) {
                     seconds,
                     startMillis / 1e3,
                     node.server().cpuNanos() / 1e9);
+            testbed.save(
+                    indexes.size() == 1 ? "one index" : "an index per tenant",
+                    Map.of(answered < indexes.size() ? FigureFile.ABANDONED : FigureFile.SECONDS, seconds));
             return seconds;
         }
     }

@@ -4,9 +4,11 @@ import io.cairn.bench.process.MemoryLimit;
 import io.cairn.bench.process.Program;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.process.Usage;
+import io.cairn.bench.report.FigureFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -76,6 +78,7 @@ final class LargeIndex {
                 rate.nanos() / 1e9,
                 rate.perSecond(),
                 rate.cpuMicros());
+        testbed.save(what, Map.of(FigureFile.SECONDS, rate.nanos() / 1e9));
         return rate;
     }
 
@@ -149,5 +152,6 @@ final class LargeIndex {
         testbed.warmUp(node, ONE_CLIENT, searches);
         Measurement measured = node.measure(ONE_CLIENT, testbed.options().seconds, searches);
         testbed.print(what, "p50 %.2f ms, %s", measured.millis(50), measured);
+        testbed.save(what, measured.figures());
     }
 }

@@ -88,7 +88,7 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
             node.complete(
                     clients, keys.count(), (sequence, random) -> Traffic.command("GET", keys.scattered(sequence)));
         }
-        return node.measure(clients, testbed.options().warmupSeconds, strings.gets());
+        return node.measure(clients, testbed.options().warmupSeconds(node.product()), strings.gets());
     }
 
     private void compare(Rotation nodes, Workload workload, int rounds) throws IOException, InterruptedException {

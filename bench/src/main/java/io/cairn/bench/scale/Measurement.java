@@ -2,7 +2,9 @@ package io.cairn.bench.scale;
 
 import io.cairn.bench.load.Load;
 import io.cairn.bench.process.Usage;
+import io.cairn.bench.report.FigureFile;
 import java.util.Locale;
+import java.util.Map;
 
 /**
  * The outcome of a workload, and what it cost the server.
@@ -13,6 +15,19 @@ record Measurement(Load.Outcome outcome, Usage usage) implements Rate {
     @Override
     public double perSecond() {
         return outcome.perSecond();
+    }
+
+    @Override
+    public Map<String, Double> figures() {
+        if (outcome.done() == 0) {
+            return Map.of(FigureFile.RATE, 0.0);
+        }
+        return Map.of(
+                FigureFile.RATE, perSecond(),
+                FigureFile.P50, millis(50),
+                FigureFile.P99, millis(99),
+                FigureFile.CPU, usage.cpuNanos() / 1e3 / outcome.done(),
+                FigureFile.READ_CALLS, (double) usage.readCalls() / outcome.done());
     }
 
     double readBytesPerRequest() {

@@ -2,10 +2,12 @@ package io.cairn.bench.scale;
 
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.process.Usage;
+import io.cairn.bench.report.FigureFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
@@ -52,6 +54,8 @@ record NearestVectors(Testbed testbed, Embeddings embeddings, int efConstruction
                 double recall =
                         (double) found / nearest.stream().mapToInt(List::size).sum();
                 Measurement measured = measure(node, graph, option, targets);
+                testbed.save(option.strip(), measured.figures());
+                testbed.save(option.strip(), Map.of("recall", recall));
                 testbed.print(
                         option.strip(),
                         "recall %.3f, %.1f times the exact scan, %s",
@@ -77,6 +81,7 @@ record NearestVectors(Testbed testbed, Embeddings embeddings, int efConstruction
         client.awaitMerges(index);
         if (isNew) {
             double seconds = (System.nanoTime() - started) / 1e9;
+            testbed.save("FT.CREATE " + index, Map.of(FigureFile.SECONDS, seconds));
             testbed.print(
                     "FT.CREATE " + index,
                     "%,.1f s, %,.0f/s; per vector: %s µs CPU",

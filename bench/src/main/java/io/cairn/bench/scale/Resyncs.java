@@ -7,11 +7,13 @@ import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.process.Usage;
 import io.cairn.bench.recovery.ReplicationPair;
+import io.cairn.bench.report.FigureFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import redis.clients.jedis.Jedis;
@@ -43,6 +45,11 @@ record Resyncs(
         @Override
         public double perSecond() {
             return done / seconds;
+        }
+
+        @Override
+        public Map<String, Double> figures() {
+            return Map.of(isEstimate ? FigureFile.ABANDONED : FigureFile.SECONDS, seconds);
         }
 
         @Override

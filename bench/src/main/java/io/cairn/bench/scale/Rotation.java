@@ -6,7 +6,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
@@ -58,6 +59,7 @@ final class Rotation implements AutoCloseable {
     /** Prints each node's median round, which is the slower one of two, and the ratios of the rates per round. */
     void print(String what, List<? extends List<? extends Rate>> results) {
         for (int i = 0; i < nodes.size(); i++) {
+            save(what, nodes.get(i).product(), results.get(i));
             List<Rate> sorted = new ArrayList<>(results.get(i));
             sorted.sort(Comparator.comparingDouble(Rate::perSecond));
             if (sorted.size() == 1) {
@@ -76,22 +78,42 @@ final class Rotation implements AutoCloseable {
         for (int i = 1; i < nodes.size(); i++) {
             if (!results.get(i).isEmpty()
                     && results.get(i).size() == results.get(0).size()) {
-                String other = nodes.get(i).product().name();
-                testbed.print(
-                        nodes.get(0).product(), what, "ratio to %s: %s", other, ratio(results.get(0), results.get(i)));
+                printRatio(what, nodes.get(i).product(), results.get(0), results.get(i));
             }
         }
     }
 
-    private static String ratio(List<? extends Rate> own, List<? extends Rate> other) {
+    private void save(String what, Product product, List<? extends Rate> rounds) {
+        Map<String, List<Double>> byQuantity = new TreeMap<>();
+        for (Rate round : rounds) {
+            round.figures()
+                    .forEach((quantity, value) -> byQuantity
+                            .computeIfAbsent(quantity, absent -> new ArrayList<>())
+                            .add(value));
+        }
+        byQuantity.forEach((quantity, values) -> testbed.save(product, what, quantity, Spread.of(values)));
+    }
+
+    private void printRatio(String what, Product peer, List<? extends Rate> own, List<? extends Rate> other) {
         Spread ratio = Spread.of(IntStream.range(0, own.size())
                 .mapToDouble(
                         round -> own.get(round).perSecond() / other.get(round).perSecond())
                 .toArray());
         boolean isEstimate =
                 own.stream().anyMatch(Rate::isEstimate) || other.stream().anyMatch(Rate::isEstimate);
-        return String.format(Locale.ROOT, "%.2f (%.2f to %.2f)", ratio.median(), ratio.min(), ratio.max())
-                + (isEstimate ? ", ESTIMATED" : "");
+        Product first = nodes.get(0).product();
+        testbed.print(
+                first,
+                what,
+                "ratio to %s: %.2f (%.2f to %.2f)%s",
+                peer.name(),
+                ratio.median(),
+                ratio.min(),
+                ratio.max(),
+                isEstimate ? ", ESTIMATED" : "");
+        if (!isEstimate) {
+            testbed.save(first, what, "ratio to " + peer.name(), ratio);
+        }
     }
 
     @Override

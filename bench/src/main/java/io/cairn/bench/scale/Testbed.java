@@ -5,8 +5,10 @@ import io.cairn.bench.process.Program;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.SlowDisk;
+import io.cairn.bench.report.FigureFile;
 import io.cairn.bench.report.Machine;
 import io.cairn.bench.report.ProgressOutput;
+import io.cairn.bench.report.Spread;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -14,8 +16,10 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.exceptions.JedisException;
@@ -139,10 +143,23 @@ final class Testbed implements AutoCloseable {
         printLine(product.name(), what, String.format(Locale.ROOT, format, values));
     }
 
-    /** Prints a measurement and returns it. */
+    /** Prints and saves a measurement, and returns it. */
     Measurement print(String what, Measurement measurement) {
         print(what, "%s", measurement);
+        save(what, measurement.figures());
         return measurement;
+    }
+
+    /** Saves results of the running experiment, by quantity, for {@code --figures}. */
+    void save(String what, Map<String, Double> figures) {
+        new TreeMap<>(figures)
+                .forEach((quantity, value) ->
+                        options.figures.add(FigureFile.name(experiment, what), subject, quantity, value));
+    }
+
+    /** Saves a result of one of the products in the running experiment. */
+    void save(Product product, String what, String quantity, Spread value) {
+        options.figures.add(FigureFile.name(experiment, what), product.name(), quantity, value);
     }
 
     /** Starts a node without data. */
@@ -216,7 +233,7 @@ final class Testbed implements AutoCloseable {
 
     /** Reads for the warm-up time, so that the JIT compiler has run and filters and indexes are cached. */
     void warmUp(Node node, Node.Clients clients, Traffic.Generator reads) throws IOException {
-        node.measure(clients, options.warmupSeconds, reads);
+        node.measure(clients, options.warmupSeconds(node.product()), reads);
     }
 
     /** Returns the exit status of the command. */

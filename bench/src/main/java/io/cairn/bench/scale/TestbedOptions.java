@@ -1,6 +1,7 @@
 package io.cairn.bench.scale;
 
 import io.cairn.bench.process.Scratch;
+import io.cairn.bench.report.FigureFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -8,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -69,11 +71,21 @@ final class TestbedOptions {
             description = "Seconds of unmeasured reads after a server starts. Default: ${DEFAULT-VALUE}")
     int warmupSeconds;
 
+    @Option(names = "--peer-warmup", description = "The same for Kvrocks, which has no JIT compiler. Default: --warmup")
+    private @Nullable Integer peerWarmupSeconds;
+
     @Option(
             names = "--write-seconds",
             defaultValue = "60",
             description = "Time per workload of sustained writes. Default: ${DEFAULT-VALUE}")
     int writeSeconds;
+
+    @Mixin
+    FigureFile figures = new FigureFile();
+
+    int warmupSeconds(Product product) {
+        return product.isCairn() || peerWarmupSeconds == null ? warmupSeconds : peerWarmupSeconds;
+    }
 
     List<Product> products() {
         List<Product> products = new ArrayList<>();
